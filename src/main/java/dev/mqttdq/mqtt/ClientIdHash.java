@@ -5,7 +5,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Stands for a text that is too long or invalid in a client ID: 8 hex digits, stable across restarts. */
+/**
+ * Computes the hash that replaces a text that is too long or invalid in a client ID. It has 8 hex digits, and is stable
+ * across restarts.
+ */
 public final class ClientIdHash {
 
     private static final int DIGITS = 8;

@@ -6,20 +6,25 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 
 /**
- * Follows the network connections to one broker, however many users each has. Called on their I/O threads; no method
- * may block. Each connection reports {@link #connecting} first and {@link #closed} last.
+ * Observes the network connections to one broker, including those that several publishers and subscribers share. The
+ * methods are called on the connections' I/O threads, and must not block. Each connection reports {@link #connecting}
+ * first and {@link #closed} last.
  */
 public interface ConnectionObserver {
 
     ConnectionObserver NONE = new ConnectionObserver() {};
 
-    /** The first may have been on a dead link. The second pings ahead of any message, so none was the cause. */
+    /**
+     * After this many connections in a row without a confirmation, QoS 0 messages are published with QoS 1. One is not
+     * enough, because its link may have been dead. The second connection pings before it sends any message, so no
+     * message can be the cause.
+     */
     int UNCONFIRMED_FOR_QOS_1 = 2;
 
     default void connecting(MqttConnection connection, ConnectionSettings settings) {}
 
     /**
-     * How long the next socket of this attempt has to wait for the hard limit on connects.
+     * Returns how long the next socket of this attempt has to wait, so that the limit on connects per minute holds.
      *
      * @param reopening whether the attempt has just ended an earlier socket, to negotiate the version or the client ID
      */
@@ -35,12 +40,15 @@ public interface ConnectionObserver {
 
     default void ignoresPings(MqttConnection connection, boolean ignores) {}
 
-    /** How many connections in a row have waited in vain for the confirmation of QoS 0 messages. */
+    /**
+     * Returns how many connections in a row have ended without any response that confirms their QoS 0 messages. A
+     * response to a later packet, such as a ping, proves that the broker has read them.
+     */
     default int unconfirmedConnections() {
         return 0;
     }
 
-    /** Raises that number, or resets it with 0. */
+    /** Raises {@link #unconfirmedConnections} to this number, or resets it if the number is 0. */
     default void countUnconfirmed(int connections) {}
 
     /** Lowers a new connection's limits to those that the broker has enforced before. */
@@ -48,7 +56,10 @@ public interface ConnectionObserver {
         return announced;
     }
 
-    /** The broker has closed the connection with "receive maximum exceeded", with so many messages in flight. */
+    /**
+     * The broker has closed the connection with "receive maximum exceeded". The arguments count the unacknowledged
+     * messages at that moment, and those of them with QoS 2.
+     */
     default void inflightExceeded(MqttConnection connection, int messages, int qos2) {}
 
     /** An accepted connection has ended. */
@@ -59,7 +70,9 @@ public interface ConnectionObserver {
         return false;
     }
 
-    /** Whether another of the broker's servers has become current. */
+    /**
+     * Whether a failover has made another of the broker's servers the current one, so that this connection must move.
+     */
     default boolean isLeaving(ConnectionSettings settings) {
         return false;
     }

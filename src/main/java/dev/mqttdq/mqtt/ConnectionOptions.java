@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param minBytesPerSecond the slowest rate at which buffered outgoing data is assumed to drain
  * @param server one of the broker's servers; null leaves the choice to a {@code SupervisedConnection}
- * @param rotation selects the first address of the server; advances with each failed attempt
+ * @param rotation selects which of the server's IP addresses is tried first; advances with each failed attempt
  * @param marker identifies a persistent session that is to be resumed later; null for none
  * @param observer is set by the {@code Network}
  */
@@ -23,7 +23,7 @@ public record ConnectionOptions(
         @Nullable SessionMarker marker,
         ConnectionObserver observer) {
 
-    /** The rate is one connection's share of a 64 kbit/s link with the default pool of four. */
+    /** The default rate is one connection's share of a 64 kbit/s link, with the default pool of four connections. */
     public static final ConnectionOptions DEFAULT =
             new ConnectionOptions(Set.of(), 2_000, null, 0, null, ConnectionObserver.NONE);
 
@@ -31,11 +31,14 @@ public record ConnectionOptions(
     public enum Feature {
         /** Use MQTT 3.1.1 if the broker does not support MQTT 5. */
         VERSION_FALLBACK,
-        /** The only attempt of a connection test: it falls back without waiting, and its version is not recorded. */
+        /**
+         * The attempt is a connection test, which has no second attempt. So it falls back to MQTT 3.1.1 without
+         * waiting, and the version that it negotiates is not recorded.
+         */
         TEST,
         /**
-         * Send Maximum Packet Size. Brokers silently discard larger messages; another instance dispatches them to other
-         * consumers.
+         * Send Maximum Packet Size in CONNECT. A broker then silently discards larger messages, whereas another mqtt-dq
+         * instance dispatches them to other consumers.
          */
         ANNOUNCE_PACKET_LIMIT,
         TOPIC_ALIASES,
@@ -44,8 +47,9 @@ public record ConnectionOptions(
         /** The broker should have a stored session, and gets time to load it before its CONNACK. */
         EXPECTS_SESSION,
         /**
-         * Send CONNECT only if the socket stays open for a moment. A port mapping accepts and closes sockets while its
-         * broker is down, and a CONNECT on each would use up the limit against bans.
+         * Send CONNECT only if the socket stays open for a moment. A port mapping, such as Docker's, accepts and closes
+         * sockets while its broker is down. A CONNECT on each of them would use up the limit on connects that protects
+         * against bans.
          */
         DELAYED_CONNECT,
         /** Discard any existing session although the new one is persistent; MQTT 5 only. */

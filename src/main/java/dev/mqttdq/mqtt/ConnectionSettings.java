@@ -13,9 +13,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to connect.
+ * The settings of one connection to a broker.
  *
- * @param broker one with an address
+ * @param broker the broker's settings, which must have an address
  * @param sessionExpiry how long the broker keeps the session after a disconnect; zero to keep none, and to discard an
  *     earlier session of this client ID (before MQTT 5: clean session)
  * @param receiveMaximum maximum number of unacknowledged incoming messages; 0 if the connection receives none
@@ -37,7 +37,7 @@ public record ConnectionSettings(
         if (broker.address() == null) {
             throw new IllegalStateException("a broker without an address is not connected to");
         }
-        // Only MQTT 5 can carry the credentials.
+        // Only MQTT 5 has an authentication method, so there is no fallback to an older version.
         if (broker.access().authMethod() != null) {
             version = ProtocolVersion.V5;
             options = options.with(ConnectionOptions.Feature.VERSION_FALLBACK, false);
@@ -71,8 +71,8 @@ public record ConnectionSettings(
     }
 
     /**
-     * Whether a connection with these settings also serves a user with the other broker settings. A subscriber keeps
-     * its connection when the settings for publishing change.
+     * Whether a publisher or subscriber with the other broker settings can use a connection with these settings. A
+     * subscriber keeps its connection when only the settings for publishing change.
      */
     public boolean serves(BrokerSettings other) {
         return receiving() ? broker.subscribesLike(other) : broker.equals(other);
@@ -107,7 +107,7 @@ public record ConnectionSettings(
                         .withObserver(ConnectionObserver.NONE));
     }
 
-    /** The client ID of a second connection beside this one. */
+    /** Returns the client ID for a second, short-lived connection that is open at the same time as this one. */
     public String probeClientId() {
         // MQTT 3.1 allows 23 bytes.
         return version == ProtocolVersion.V3 ? "probe-" + ClientIdHash.of(clientId) : clientId + "-probe";

@@ -5,8 +5,9 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A memory budget for messages, divided equally among its holders, up to a useful maximum for each. Room for a message
- * that exceeds a share is lent: in total up to the budget once more, or one message of any size. Thread-safe.
+ * A memory budget for messages. Each holder gets an equal share, up to a maximum. A holder can borrow memory for a
+ * message that exceeds its share. These loans may add up to the size of the budget, on top of the shares. A message of
+ * any size gets its loan if there is no other loan. Thread-safe.
  */
 public final class HeapShare {
 
@@ -39,16 +40,16 @@ public final class HeapShare {
         holders.decrementAndGet();
     }
 
-    /** How many bytes each may hold now. */
+    /** Returns the current share of each holder, in bytes. */
     public long bytes() {
         return Math.max(MIN_BYTES, Math.min(maxBytes, all / Math.max(1, holders.get())));
     }
 
     /**
-     * Lends room until {@link #repay}.
+     * Borrows memory until {@link #repay} is called.
      *
-     * @param granted if there is no room now, runs once there is, on the thread that repays
-     * @return whether there was room
+     * @param granted if the loan has to wait, runs when it is granted, on the thread that repays another
+     * @return whether the loan was granted at once
      */
     public synchronized boolean borrow(long bytes, Runnable granted) {
         if (asked.isEmpty() && isRoomFor(bytes)) {
@@ -72,7 +73,7 @@ public final class HeapShare {
         return lent == 0 || lent + bytes <= all;
     }
 
-    /** Whether a request for room is waiting for a repayment. */
+    /** Whether a loan is waiting for the repayment of another. */
     public synchronized boolean isContended() {
         return !asked.isEmpty();
     }

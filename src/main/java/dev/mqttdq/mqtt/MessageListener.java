@@ -27,6 +27,9 @@ public interface MessageListener {
      */
     default void sessionCreated() {}
 
-    /** A shared or closing connection discarded a message for this listener that the broker will not redeliver. */
+    /**
+     * The connection has discarded a message for this listener, and the broker will not redeliver it. This happens only
+     * on a connection that is shared or closing.
+     */
     default void lost(String topic) {}
 }

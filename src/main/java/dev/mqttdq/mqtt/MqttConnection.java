@@ -26,11 +26,12 @@ public interface MqttConnection {
     }
 
     /**
-     * Prepares a planned reconnect, so that it loses and repeats no message of any user of the connection. This takes a
-     * bounded time, and never fails. The connection carries no messages afterwards and may be closed, without an event
-     * for the listener. So the caller must then {@link #disconnect}, which makes the other users reconnect too.
+     * Prepares a planned reconnect: it completes the messages in flight, so that none is lost or duplicated for any
+     * publisher or subscriber of the connection. This takes a bounded time, and never fails. The connection carries no
+     * messages afterwards and may be closed, without an event for the listener. So the caller must then
+     * {@link #disconnect}, which makes the others that share the connection reconnect too.
      *
-     * @param why continues "reconnecting" in the log of those users
+     * @param why the text that follows the word "reconnecting" in the log lines of those others
      */
     default CompletableFuture<?> finishExchanges(String why) {
         return CompletableFuture.completedFuture(null);

@@ -7,12 +7,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Borrows memory for one connection's large incoming packets from a {@link HeapShare} of several connections, from a
- * packet's header until its message is stored. Belongs to the connection's I/O thread.
+ * Borrows the memory for one connection's large incoming packets from a {@link HeapShare} that several connections use.
+ * A loan lasts from the arrival of the packet's header until its message is stored. Belongs to the connection's I/O
+ * thread.
  */
 public final class PacketLoans {
 
-    /** A loan ends after this long, so that a slow link, a frozen broker or a full disk cannot block the others. */
+    /**
+     * A loan ends after this long, so that a slow link, a frozen broker or a full disk cannot block other connections.
+     */
     public static final Duration MAX_DURATION = Duration.ofSeconds(10);
 
     private final HeapShare share;
@@ -29,7 +32,7 @@ public final class PacketLoans {
         this.onGranted = onGranted;
     }
 
-    /** Whether the next packet may be read now. If not, its loan is requested, once. */
+    /** Returns whether the next packet may be read now. The first call for a packet requests its loan. */
     public boolean reserve(int bytes) {
         if (incomplete == null) {
             incomplete = new Loan(bytes);
@@ -42,7 +45,7 @@ public final class PacketLoans {
         return incomplete != null && incomplete.expiry == null;
     }
 
-    /** The packet has been read, even if its loan was not granted yet. */
+    /** Records that the packet has been read completely, which can happen before its loan is granted. */
     public void completed() {
         stored();
         unstored = incomplete;
@@ -65,7 +68,7 @@ public final class PacketLoans {
     private final class Loan {
 
         private final int bytes;
-        /** Null until the loan is granted. */
+        /** The timer that ends the loan; null until the loan is granted. */
         private @Nullable Future<?> expiry;
 
         private boolean ended;

@@ -17,7 +17,9 @@ public interface Platform extends AutoCloseable {
     /** A thread for connections. Its ticker is their clock. */
     EventLoop nextIoThread();
 
-    /** A thread for a source session, which occasionally waits for the catalog. */
+    /**
+     * Returns a thread for a source session, which receives a bridge's messages and occasionally blocks on the catalog.
+     */
     ScheduledExecutorService nextIngressThread();
 
     /** A loop with a thread of its own, whose tasks may block. */

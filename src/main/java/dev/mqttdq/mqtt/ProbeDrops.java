@@ -4,29 +4,36 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The messages that first-hop probes have made one broker drop. Its counter covers all clients, so each session that
- * watches it must leave these out. Thread-safe.
+ * Counts the messages that one broker has dropped because of first-hop probes ({@code verify --first-hop}), which
+ * overfill a queue at the broker on purpose. The broker's counter of dropped messages covers all clients, so each
+ * session that watches it must subtract these. Thread-safe.
  */
 public final class ProbeDrops {
 
     private long total;
 
-    /** How many of them each session has seen in the counter, by client ID. */
+    /** How many of these drops each session has already seen in the broker's counter, by client ID. */
     private final Map<String, Long> seen = new HashMap<>();
 
-    /** The counter may change before a probe knows its result, so the probe first adds all, and then corrects that. */
+    /**
+     * Adds drops, or subtracts them if the number is negative. The broker's counter may change before a probe knows its
+     * result, so the probe first adds all its messages, and corrects the number afterwards.
+     */
     public synchronized void add(long messages) {
         total += messages;
     }
 
-    /** After a restart of the broker, its counter has none of them. */
+    /** Records that the broker has restarted, so that its counter contains none of the earlier drops. */
     public synchronized void restart(String clientId) {
         if (total != 0) {
             seen.put(clientId, total);
         }
     }
 
-    /** The part of an increase of the counter that no probe explains. A correction can make it larger. */
+    /**
+     * Returns the part of an increase of the broker's counter that no probe explains. The result exceeds the increase
+     * if a probe has lowered its number since the last call.
+     */
     public synchronized long unexplained(String clientId, long increase) {
         long explained = Math.min(increase, total - seen.getOrDefault(clientId, 0L));
         if (explained != 0) {

@@ -13,15 +13,18 @@ public final class PublishExchange {
     /** Whether PUBREL was sent, after which the PUBLISH must never be repeated. */
     public boolean released;
 
-    /** How long a message waits for a QoS 2 message of the same sender that has another order key. */
+    /**
+     * Whether a message waits for the PUBREL of an earlier QoS 2 message of the same sender on an unrelated topic.
+     * Without the wait, it could overtake that message at the broker; see {@link Qos2Order}.
+     */
     public enum CrossTopicWait {
         NEVER,
-        /** Only while the waiting takes a small part of the time. */
+        /** It waits only as long as such waits take a small part of the time. */
         WITHIN_BUDGET,
         ALWAYS
     }
 
-    /** Set it alike for all messages of a sender, before publishing. */
+    /** Set the same value for all messages of a sender, before publishing. */
     public CrossTopicWait crossTopicWait = CrossTopicWait.NEVER;
 
     public final Runnable onTransferred;
@@ -33,7 +36,7 @@ public final class PublishExchange {
     public final boolean confirmsQos0;
 
     /**
-     * An exchange whose result proves that the broker has read the message, at every QoS.
+     * Creates an exchange whose result proves that the broker has read the message, at every QoS.
      *
      * @param onTransferred runs ahead of the result: at PUBREC for QoS 2, and after the socket write for QoS 0
      */
@@ -55,7 +58,10 @@ public final class PublishExchange {
         this.confirmsQos0 = confirmsQos0;
     }
 
-    /** The same exchange for a caller on another thread. It cannot be resumed. */
+    /**
+     * Returns a copy whose callbacks run on the given thread. The copy has no packet ID, so it cannot resume an
+     * exchange.
+     */
     public PublishExchange reportingOn(Executor thread) {
         PublishExchange copy = new PublishExchange(
                 () -> thread.execute(onTransferred), () -> thread.execute(onNoSubscribers), confirmsQos0);

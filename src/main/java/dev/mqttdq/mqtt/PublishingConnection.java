@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The publishing role of a connection. The connection enforces the broker's limits; the caller bounds what waits for
- * them.
+ * The publishing role of a connection. The connection enforces the broker's limits, and queues the messages that exceed
+ * them. The caller must bound the number of messages that it passes in.
  */
 public interface PublishingConnection extends MqttConnection {
 
@@ -41,11 +41,15 @@ public interface PublishingConnection extends MqttConnection {
     void listen(String topic, Consumer<byte[]> replies, Consumer<Suback> result);
 
     /**
-     * Asks the broker now to confirm the QoS 0 messages written so far, for a caller that cannot continue without that.
+     * Sends a request whose response confirms the QoS 0 messages written so far. It is for a caller that cannot
+     * continue without their results.
      */
     void confirmQos0();
 
-    /** False while the broker is known to respond to nothing that confirms a QoS 0 message. */
+    /**
+     * False while the broker is known to answer neither pings nor UNSUBSCRIBE, the two requests that confirm QoS 0
+     * messages.
+     */
     boolean canConfirmQos0();
 
     /**

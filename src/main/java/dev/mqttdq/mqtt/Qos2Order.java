@@ -10,12 +10,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the messages of one sender from overtaking its QoS 2 messages, which a broker may pass on only at their PUBREL.
- * Belongs to the connection's I/O thread.
+ * Keeps the messages of one sender from overtaking its QoS 2 messages. A broker may forward a QoS 2 message only when
+ * its PUBREL arrives, so a later message with a lower QoS waits until that PUBREL is sent. Belongs to the connection's
+ * I/O thread.
  */
 public final class Qos2Order {
 
-    /** Waiting for other topics may take this long at once, and a quarter of the time in the long run. */
+    /** The time budget for waiting for QoS 2 messages of other topics. It refills at a quarter of the elapsed time. */
     private static final long MAX_BUDGET_NANOS = Duration.ofSeconds(3).toNanos();
 
     private static final int BUDGET_DIVISOR = 4;

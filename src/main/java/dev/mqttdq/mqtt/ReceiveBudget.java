@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the bytes that a bridge has received but not stored yet. All connections of its session share one, so that a
- * reconnect does not reset it. While it is full, nothing is read, and TCP applies backpressure. This bounds memory at
- * every QoS, even if the broker ignores our Receive Maximum. Thread-safe.
+ * Limits the bytes that a bridge has received but not stored yet. All connections of its session share one budget, so
+ * that a reconnect does not reset it. While it is full, nothing is read, and TCP applies backpressure. This bounds
+ * memory at every QoS, even if the broker ignores our Receive Maximum. Thread-safe.
  */
 public final class ReceiveBudget {
 
@@ -54,7 +54,7 @@ public final class ReceiveBudget {
             return false;
         }
         full = true;
-        // A release just before the flag was set has notified no listener.
+        // A release just before the flag was set has not notified the listener, so check again.
         return held.get() >= limit.getAsLong();
     }
 

@@ -6,8 +6,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a persistent session by a subscription to a random topic. Session Present alone does not: an unanswered
- * attempt of our own, or another client with the same ID, may have replaced the session with an empty one.
+ * Identifies a persistent session at the broker by a subscription to a random topic, the <i>marker</i>. After a
+ * reconnect, the subscription exists only if the session is still the same. The Session Present flag does not prove
+ * that: an unanswered attempt of our own, or another client with the same ID, may have replaced the session with an
+ * empty one.
  *
  * @param expected the topic of the session that is to be resumed; null if a new session is wanted
  * @param fresh the topic to subscribe to if the broker starts a new session
@@ -15,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record SessionMarker(@Nullable String expected, String fresh, int checks) {
 
-    /** A check with MQTT 5 removes a subscription, and its response may be lost. So each check has one of its own. */
+    /**
+     * With MQTT 5, a check unsubscribes to learn whether the subscription existed, and the response may be lost. So a
+     * new session gets this many subscriptions, one for each later check.
+     */
     public static final int MAX_CHECKS = 10;
 
     /** Wildcard subscribers do not receive topics that start with $. */
@@ -24,7 +29,7 @@ public record SessionMarker(@Nullable String expected, String fresh, int checks)
     private static final String UNRESERVED_PREFIX = unreserved(PREFIX);
     private static final Pattern ID = Pattern.compile("[0-9a-f]{16}");
 
-    /** The subscription that this check of a session removes. */
+    /** Returns the topic of the subscription that the check with this number removes. */
     public static String ofCheck(String topic, int check) {
         return topic + check;
     }

@@ -3,13 +3,16 @@ package dev.mqttdq.mqtt;
 import java.util.Collection;
 import java.util.Map;
 
-/** One subscriber's part in a broker session that several may share. Called on an I/O thread; no method may block. */
+/**
+ * One subscriber's part in a broker session that several bridges may share. Called on an I/O thread; no method may
+ * block.
+ */
 public interface SessionMember {
 
     /** How a member relates to a topic. A message goes to the members with the strongest claim. */
     enum Claim {
         NONE,
-        /** It matches a filter that the member is giving up. */
+        /** The topic matches a filter that the member used before and is unsubscribing from. */
         FORMER,
         CURRENT
     }

@@ -13,10 +13,16 @@ import org.jspecify.annotations.Nullable;
 /** The subscribing role of a connection. */
 public interface SubscribingConnection extends MqttConnection {
 
-    /** Unsubscribing from it gets a response from a broker that ignores pings. */
+    /**
+     * A filter that nobody subscribes to. Unsubscribing from it has no effect, and gets a response from a broker that
+     * ignores pings.
+     */
     String UNUSED_FILTER = "mqtt-dq/unused";
 
-    /** MQTT does not announce a broker's in-flight window. This is RabbitMQ's, the smallest default that we know. */
+    /**
+     * The assumed number of unacknowledged messages that a broker sends to a client, because MQTT does not announce it.
+     * This is RabbitMQ's default, the smallest that we know.
+     */
     int ASSUMED_WINDOW = 10;
 
     /**
@@ -62,8 +68,8 @@ public interface SubscribingConnection extends MqttConnection {
     long pingResponses();
 
     /**
-     * Whether an unanswered attempt by another user of this shared connection may have replaced the session with an
-     * empty one.
+     * Whether the session may have been replaced with an empty one, by an unanswered CONNECT of another publisher or
+     * subscriber that shares this connection.
      */
     default boolean isSessionInDoubt() {
         return false;

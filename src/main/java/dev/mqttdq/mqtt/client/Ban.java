@@ -10,8 +10,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a broker has banned one of our client IDs for connecting too often, and the limit that prevents the next ban.
- * MQTT 3.1.1 reports a ban as "not authorized", so there it is a guess, which only slows connects. Thread-safe.
+ * Tracks whether a broker has banned one of our client IDs for connecting too often, and provides the limit on connects
+ * that prevents the next ban. MQTT 3.1.1 reports a ban as "not authorized", so with that version a ban is a guess,
+ * whose only effect is to slow connects down. Thread-safe.
  */
 final class Ban {
 
@@ -20,7 +21,7 @@ final class Ban {
 
     private static final long LIMIT_NANOS = Duration.ofDays(1).toNanos();
 
-    /** A login that has just worked and is refused after this many connects in a minute may be banned. */
+    /** If credentials that have just worked are refused after this many connects in a minute, a ban is assumed. */
     private static final int FREQUENT_CONNECTS = 10;
 
     /** A refusal that outlasts this is more likely a changed password. */
@@ -29,12 +30,14 @@ final class Ban {
     /** Null if there was no ban. */
     private @Nullable Long bannedAtNanos;
 
-    /** Null once that client is accepted again. */
+    /** The budget of the banned client ID; null once that client is accepted again. */
     private @Nullable ConnectBudget bannedClient;
 
     private boolean certain;
 
-    /** Returns whether this failed attempt shows a ban. Call it before the attempt is charged. */
+    /**
+     * Returns whether this failed attempt shows a ban. Call it before the attempt is charged to the client's budget.
+     */
     synchronized boolean refused(ConnectBudget client, int recentConnects, RemoteException reason, long now) {
         boolean banned = reason.isBan() || (reason.refusesCredentials() && recentConnects >= FREQUENT_CONNECTS);
         if (banned) {
@@ -60,7 +63,7 @@ final class Ban {
         return bannedAtNanos != null && now - bannedAtNanos < LIMIT_NANOS;
     }
 
-    /** The hard limit for each client ID; 0 for none. */
+    /** Returns the maximum number of connects per minute for each client ID; 0 for no limit. */
     synchronized int connectsPerMinute(BrokerSettings broker, long now) {
         int configured = broker.link().maxConnectsPerMinute();
         if (configured > 0) {
@@ -69,7 +72,7 @@ final class Ban {
         return isRecent(now) || isEmqx(broker) ? BELOW_EMQX_LIMIT : 0;
     }
 
-    /** There the first ban is one too many, because it can destroy the session. */
+    /** With EMQX the limit applies before any ban, because even the first ban can destroy the session. */
     private static boolean isEmqx(BrokerSettings broker) {
         Profile profile = broker.profile();
         return profile != null && profile.isEmqx();

@@ -30,7 +30,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Draws conclusions from all connections to one broker, logs them, and reports those that still hold. Thread-safe. */
+/**
+ * Observes all connections to one broker, and derives what a single connection cannot see: bans, client ID conflicts,
+ * unannounced limits and failed servers. It logs these findings, and reports the current ones as warnings. A
+ * <i>user</i> is a publisher or subscriber; several may share one connection. Thread-safe.
+ */
 final class BrokerWatch implements ConnectionObserver {
 
     private static final Logger log = LoggerFactory.getLogger(BrokerWatch.class);
@@ -66,7 +70,10 @@ final class BrokerWatch implements ConnectionObserver {
     private final Ban ban = new Ban();
     private final AtomicInteger retryRequests = new AtomicInteger();
 
-    /** The budgets by client ID, or by the name of a connection whose ID is that of the user who opens it. */
+    /**
+     * The connect budgets by client ID. A shared connection, which has the client ID of whichever user opens it, has an
+     * internal name instead.
+     */
     private final Map<String, ConnectBudget> budgets = new HashMap<>();
 
     private final List<CloseDiagnosis.Close> closes = new ArrayList<>();
@@ -79,7 +86,10 @@ final class BrokerWatch implements ConnectionObserver {
 
     private final Map<MqttConnection, Watched> connections = Collections.synchronizedMap(new LinkedHashMap<>());
 
-    /** These are kept apart from the other connections, because every bridge of the broker calls {@link #warnings}. */
+    /**
+     * The warnings about substitute client IDs. They have a map of their own, because every bridge of the broker calls
+     * {@link #warnings}, which must not scan all connections.
+     */
     private final Map<MqttConnection, Warning> substituteIds = new LinkedHashMap<>();
 
     private final Set<MqttConnection> ignoringPings = new HashSet<>();
@@ -89,7 +99,7 @@ final class BrokerWatch implements ConnectionObserver {
     /** The server to which the two fields above apply. */
     private ServerAddress learnedAt;
 
-    /** The settings at the last ban; null if there was none. */
+    /** The broker's settings at the time of the last ban; null if there was none. */
     private @Nullable BrokerSettings banning;
 
     BrokerWatch(
@@ -171,7 +181,10 @@ final class BrokerWatch implements ConnectionObserver {
         return pooled < 0 ? settings.clientId() : "\0" + pooled;
     }
 
-    /** Counts a CONNECT beside the supervised ones, and returns true, unless the hard limit forbids it now. */
+    /**
+     * Counts the CONNECT of a probe or a check against the budget and returns true, unless the limit on connects per
+     * minute forbids it now.
+     */
     boolean tryConnect(ConnectionSettings settings) {
         ConnectBudget budget = budget(settings);
         long now = nanoTime.getAsLong();
@@ -182,7 +195,7 @@ final class BrokerWatch implements ConnectionObserver {
         return allowed;
     }
 
-    /** Attributes a refusal of the credentials to a ban while there seems to be one. */
+    /** Attributes a refusal of the credentials to a ban, if a ban seems to be active. */
     RemoteException explain(RemoteException reason) {
         return reason.refusesCredentials() && ban.isActive(nanoTime.getAsLong()) ? reason.asPossibleBan() : reason;
     }
@@ -230,7 +243,7 @@ final class BrokerWatch implements ConnectionObserver {
 
     @Override
     public synchronized void ignoresPings(MqttConnection connection, boolean ignores) {
-        // A connection that is disconnecting still samples its pings.
+        // A connection that has already been removed keeps reporting while it disconnects, and must not be added again.
         if (!ignores) {
             ignoringPings.remove(connection);
         } else if (connections.containsKey(connection) && ignoringPings.add(connection)) {
@@ -306,7 +319,10 @@ final class BrokerWatch implements ConnectionObserver {
         }
     }
 
-    /** If the servers are nodes of a cluster, such a connection takes the session over. That is no conflict. */
+    /**
+     * Whether this client ID is moving to, or also connected at, another server of the broker. If the servers are nodes
+     * of a cluster, the new connection takes the session over, which is not a conflict with another client.
+     */
     private boolean isAlsoAtAnotherServer(ConnectionSettings lost) {
         return isLeaving(lost)
                 || connections.values().stream()

@@ -19,7 +19,7 @@ final class BudgetObserver implements ConnectionObserver {
     private final Consumer<BrokerSettings> onBan;
     private final LongSupplier nanoTime;
 
-    /** A connection can be closed without ever having started. */
+    /** Whether the connection has started, because it can be closed without that. */
     private boolean open;
 
     /** Whether a CONNECT may be in transit that the budget has not counted. */

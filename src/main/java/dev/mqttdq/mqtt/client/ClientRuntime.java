@@ -6,11 +6,11 @@ import dev.mqttdq.message.Moment;
 import java.time.InstantSource;
 
 /**
- * The threads and clocks that sessions of one bridge run on.
+ * The threads, network and clocks that the sessions of one bridge use.
  *
  * @param loop owns their state
  * @param network serves their connections
- * @param lease must be held to connect
+ * @param lease proves that this instance owns the bridge, and must be held to connect
  * @param systemClock for times that other machines see; unlike {@code messageClock}, it follows the steps of the system
  *     clock
  */
@@ -29,7 +29,7 @@ public record ClientRuntime(
         return Moment.of(network.runId(), loop.nanoTime(), systemClock);
     }
 
-    /** The same, with a {@linkplain SerialLoop#child child} of its loop. */
+    /** Returns a copy with a {@linkplain SerialLoop#child child} of this loop. */
     public ClientRuntime withChildLoop() {
         return new ClientRuntime(loop.child(), network, messageClock, lease, systemClock);
     }

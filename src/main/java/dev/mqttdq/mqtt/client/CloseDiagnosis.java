@@ -24,10 +24,16 @@ final class CloseDiagnosis {
     private static final int CLOSES_FOR_PATTERN = 3;
     private static final int CLOSES_FOR_REPORT = 5;
 
-    /** This exceeds the longest reconnect delay of a competing client. */
+    /**
+     * A connection that another client with the same ID takes over lasts at most this long, which exceeds the longest
+     * reconnect delay of such a client.
+     */
     static final Duration SHORT_LIVED = Duration.ofSeconds(90);
 
-    /** A client with the same ID that reconnects at once also causes regular closes. */
+    /**
+     * Regular closes after less than this are not attributed to a timer, because a client with the same ID that
+     * reconnects at once causes them too.
+     */
     private static final Duration MIN_TIMER = Duration.ofMillis(3_500);
 
     private static final Pattern WITH_SITE_ID = Pattern.compile("dq-[0-9a-f]{8}-.*");
@@ -88,7 +94,10 @@ final class CloseDiagnosis {
                 && isTimer(series, Disconnect::idle);
     }
 
-    /** A timer is precise, unlike the jittered back-off of a client with the same ID. */
+    /**
+     * Whether the closes came after nearly equal times, as from a timer. The jittered back-off of a client with the
+     * same ID would vary more.
+     */
     private static boolean isTimer(List<Close> series, Function<Disconnect, Duration> time) {
         LongSummaryStatistics millis = series.stream()
                 .mapToLong(close -> time.apply(close.facts).toMillis())
@@ -97,7 +106,11 @@ final class CloseDiagnosis {
                 && millis.getMax() - millis.getMin() <= Math.max(300, millis.getMin() / 50);
     }
 
-    /** Regular cuts also hit an idle connection after equal times. Two things tell them from an idle timeout. */
+    /**
+     * Whether the connections are cut at regular intervals, which on an idle connection looks like an idle timeout.
+     * There are two signs: connections that had traffic also lasted equally long, or another connection was closed
+     * after a shorter idle time.
+     */
     private static boolean isCutWhateverTheTraffic(List<Close> series, List<Close> all) {
         Disconnect last = series.get(series.size() - 1).facts;
         boolean hadTraffic = last.lifetime().minus(last.idle()).compareTo(MIN_TIMER) > 0;

@@ -13,8 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what follows the end of one user's connection: the reconnect delay, and the fate of the messages in flight.
- * It has no I/O and no timers, and belongs to the user's loop. The {@link ConnectBudget} can only lengthen a delay.
+ * Decides what follows when the connection of one publisher or subscriber (the <i>user</i>) ends: the reconnect delay,
+ * and what happens to the messages in flight. A broker may close the connection whenever it receives a certain message,
+ * a <i>poison message</i>. A message that was in flight at repeated closes becomes a <i>suspect</i>, and is sent alone.
+ * A close while a suspect is alone in flight is a <i>hang-up</i>. The suspect is then <i>parked</i>, which means set
+ * aside for a later retry, or dead-lettered.
+ *
+ * <p>The class has no I/O and no timers, and belongs to the user's loop. The {@link ConnectBudget}, a token bucket for
+ * reconnects, can only lengthen a delay.
  *
  * <pre>
  * CONNECTED ──close──▶ IDLE | INTERRUPTED | SEARCHING | SUSPECTING | HUNG_UP | DISMISSED | REPLACING
@@ -30,13 +36,22 @@ public final class ClosePolicy {
         CONNECTED,
         /** The connection ended with nothing to send. */
         IDLE,
-        /** It ended with messages waiting or in flight, or between two, and a bad link explains that. */
+        /**
+         * The connection ended with messages waiting or in flight, or in a short gap between two messages. A bad link
+         * explains that.
+         */
         INTERRUPTED,
-        /** The close has advanced the search for one of a few poison messages, for which other topics wait. */
+        /**
+         * The close has advanced the search for a poison message, while few topics are parked. Other topics wait for
+         * that search.
+         */
         SEARCHING,
         /** The same messages have been in flight at several closes, and a search is too costly or suspended. */
         SUSPECTING,
-        /** A suspect was alone in flight: again, for the last time, or as one of many. */
+        /**
+         * A suspect was alone in flight at the close, and it was a retry of a parked message, or the message is
+         * dead-lettered, or many topics are parked already.
+         */
         HUNG_UP,
         /** The broker gave a reason of its own, such as a quota or a takeover. */
         DISMISSED,
@@ -49,7 +64,10 @@ public final class ClosePolicy {
     /** What happens to the messages that were in flight. */
     public enum Action {
         RESEND,
-        /** Resend them and drop all suspicion, because closes have just proved transient. */
+        /**
+         * Resend them and treat none as a suspect, because the remote has recently accepted a message after a hang-up.
+         * So the closes are probably transient.
+         */
         RESEND_UNSUSPECTED,
         /** They stay in flight for the persistent session. */
         RESUME,
@@ -66,28 +84,46 @@ public final class ClosePolicy {
     /** This many connections in a row may end without an acknowledgement before the delay grows. */
     private static final int QUICK_RECONNECTS = 8;
 
-    /** The local broker's maximum back-off, so that two clients with one ID do not displace each other faster. */
+    /**
+     * After a connection that lasted this long, a subscriber polls its local broker quickly. It equals the maximum
+     * back-off at the local broker, so that two clients with one ID do not displace each other faster.
+     */
     private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
 
     /** A local broker that closes on every CONNECT for longer than this is not merely restarting. */
     private static final Duration MAX_RESTART = Duration.ofMinutes(2);
 
-    /** With shorter connections, waiting for tokens would keep a link down most of the time. */
+    /**
+     * Connections that last less than this belong to a flapping link. Their reconnects are free, because waiting for
+     * tokens would keep the link down most of the time.
+     */
     private static final Duration FLAPPING = Duration.ofSeconds(5);
 
     /** Keeps users that disagree on the settings, during a reload, from reconnecting in a tight loop. */
     private static final Duration REPLACING_DELAY = Duration.ofMillis(500);
 
-    /** These steps give about 4 s, because a quota needs time to refill. */
+    /**
+     * The minimum number of back-off steps after a close for a rate limit. They give about 4 s, because a quota needs
+     * time to refill.
+     */
     private static final int RATE_LIMIT_STEPS = 3;
 
-    /** These steps give about a minute. With less, the idle client IDs of a bridge would cost more than a busy one. */
+    /**
+     * The back-off steps for a user whose idle connections keep closing. They give about a minute. With less, the idle
+     * client IDs of a bridge would connect more often than a busy one.
+     */
     private static final int IDLE_STEPS = 7;
 
-    /** A site with the same client ID stays connected during the delay, which must not reset that site's back-off. */
+    /**
+     * The idle delay stays below {@link #PROVEN_AFTER}. Another site with the same client ID is connected during the
+     * delay, and would otherwise reset its back-off.
+     */
     private static final Duration MAX_IDLE_DELAY = PROVEN_AFTER.minusSeconds(3);
 
-    /** Some early closes count, because a nearer proxy may close on the message, or the remote on its PUBREL. */
+    /**
+     * An <i>early</i> close comes before the broker can have reacted to the messages in flight. One in this many still
+     * counts against them, because a nearer proxy may close on the message, or the remote on its PUBREL.
+     */
     private static final int EARLY_CLOSES_PER_COUNT = 3;
 
     private final BackOff backOff;
@@ -99,7 +135,10 @@ public final class ClosePolicy {
     private Duration delay = Duration.ZERO;
     private boolean madeProgress;
 
-    /** False if the close interrupted a SUBSCRIBE, which might close a shared connection again. */
+    /**
+     * Whether the user may skip its delay when another user has reopened their shared connection. False if the close
+     * interrupted a SUBSCRIBE, which might close that connection again.
+     */
     private boolean mayRejoin;
 
     // These count across connections.
@@ -132,7 +171,7 @@ public final class ClosePolicy {
         countedCloses = 0;
     }
 
-    /** Another user has just connected to the broker, or an operator asks for an attempt. */
+    /** Ends the delay, because another user has just connected to the broker, or an operator asks for an attempt. */
     void brokerIsReachable() {
         delay = Duration.ZERO;
     }
@@ -158,7 +197,8 @@ public final class ClosePolicy {
         } else if (inFlight == InFlight.RETRY || (inFlight == InFlight.ALONE && verdict == Action.SEND_SINGLY)) {
             action = workload.recordHangUp(reason) ? Action.DEAD_LETTER : Action.PARK;
         }
-        // Other topics wait during the search for a poison message, so only the budget paces it.
+        // The back-off starts over after a long-lived connection, and during the search for a poison message. Other
+        // topics wait for that search, so only the connect budget slows it down.
         if (ownPacket || lifetime.compareTo(PROVEN_AFTER) >= 0) {
             unprovenConnections = 0;
         }
@@ -177,12 +217,18 @@ public final class ClosePolicy {
         return new Decision(state, delay, action);
     }
 
-    /** Whether the local broker may be down behind a port mapping. */
+    /**
+     * Whether the next attempt delays its CONNECT, because the local broker may be down behind a port mapping that
+     * still accepts sockets.
+     */
     boolean delaysConnect() {
         return delaysConnect;
     }
 
-    /** A close is never proof, so a message is suspected late. */
+    /**
+     * Decides whether the messages in flight become suspects. A close alone proves nothing, so that takes several
+     * closes, or a reason code that names a defect of a message.
+     */
     private Action judge(RemoteException reason) {
         if (reason.code() == 0 && !reason.isTimeout() && workload.isTooEarlyForReaction()) {
             earlyCloses = (earlyCloses + 1) % EARLY_CLOSES_PER_COUNT;
@@ -191,8 +237,9 @@ public final class ClosePolicy {
             }
         }
         countedCloses++;
-        // If partitions alternate in the window, no single message collects the closes. And after so many closes
-        // without a response, each further one costs a token, so the next message is suspected at its first.
+        // The closes of the connection count too, because no single message collects them if partitions alternate in
+        // the window. Also, after that many closes without a response each further one costs a token, so the next
+        // message becomes a suspect at its first close.
         boolean repeated =
                 workload.countClose() >= Disconnect.CLOSES_FOR_SUSPICION || countedCloses >= QUICK_RECONNECTS;
         if (ReasonCodes.namesDefect(reason.code()) || (repeated && !workload.hasRecentRecovery())) {
@@ -228,7 +275,8 @@ public final class ClosePolicy {
         if (!madeProgress || facts == null) {
             return false;
         }
-        // Of two sites with one client ID, at least one loses its connection sooner than this, and needs a token.
+        // If two sites share a client ID, at least one of them loses its connection sooner than this. Its reconnect
+        // must not be free, so that the connect budget slows the conflict down.
         Duration takeover = QUICK_DELAY.plus(facts.connectTime()).multipliedBy(2);
         return facts.lifetime().compareTo(takeover) > 0 && facts.lifetime().compareTo(FLAPPING) < 0;
     }

@@ -14,17 +14,22 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the connects of one client ID, which all users of a shared connection draw on. Thread-safe; times are
+ * Limits how often one client ID connects. All publishers and subscribers (<i>users</i>) of a shared connection draw on
+ * the same budget. {@link ClosePolicy} explains the terms for the search for a poison message. Thread-safe; times are
  * monotonic nanoseconds.
  *
  * <ul>
- *   <li>A token bucket paces the reconnects, except those of a bad link or a short search that is making progress.
+ *   <li>A token bucket paces the reconnects. A reconnect is <i>free</i>, and needs no token, if messages are getting
+ *       through and the cause is a bad link or a short search for a poison message.
  *   <li>A hard limit applies to every CONNECT: that of the settings, of a {@link Ban}, and of the provider's profile.
  * </ul>
  */
 final class ConnectBudget {
 
-    /** @param status null for the second between two connects at a provider, which is too short to report */
+    /**
+     * @param status the text for the bridge's status; null for the short interval that a cloud provider requires
+     *     between two connects
+     */
     record Wait(Duration delay, @Nullable String status) {}
 
     private static final String WAITING = "waiting for the connect budget, which allows ";
@@ -32,16 +37,25 @@ final class ConnectBudget {
     private static final int CAPACITY = 6;
     private static final Duration REFILL = Duration.ofSeconds(10);
 
-    /** A nearby broker is not metered, and may drop messages while we are disconnected. */
+    /**
+     * The refill interval for the local broker and for cluster peers. Their links are not metered, and they may drop
+     * messages while we are disconnected.
+     */
     private static final Duration NEARBY_REFILL = Duration.ofSeconds(1);
 
-    /** A connect that follows no close, such as the second one of a persistent session, is paid afterwards. */
+    /**
+     * A connect that follows no close, such as the second one of a persistent session, does not wait for a token. It
+     * takes one afterwards, so the bucket may go this far below zero.
+     */
     private static final int MAX_DEBT = 1;
 
     /** A link is making progress if one of this many connections had an acknowledgement. */
     private static final int PROGRESS_WINDOW = 8;
 
-    /** The free reconnects that outlast a suspended search, so that other topics do not wait for its tokens too. */
+    /**
+     * This many free reconnects are kept while messages are suspected but not searched for, so that other topics do not
+     * have to wait for tokens during a later search.
+     */
     private static final int KEPT_FOR_SEARCH = 4;
 
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -53,7 +67,7 @@ final class ConnectBudget {
     /** The connects of the last minute, each at the time of its outcome, when the broker has surely counted it. */
     private final Deque<Long> connects = new ArrayDeque<>();
 
-    /** How the users judged the last close. */
+    /** The states in which the users' {@link ClosePolicy close policies} have classified the last close. */
     private final Set<State> lastClose = EnumSet.noneOf(State.class);
 
     private double tokens = CAPACITY;
@@ -103,7 +117,7 @@ final class ConnectBudget {
         connects.add(now);
     }
 
-    /** An attempt has reached the broker, or may have. */
+    /** Counts an attempt that has reached the broker, or may have, and takes a token unless the reconnect is free. */
     synchronized void charge(BrokerSettings broker, boolean accepted, long now) {
         count(now);
         refill(broker, now);
@@ -115,7 +129,9 @@ final class ConnectBudget {
         }
     }
 
-    /** Only a refusal counts against the login: an attempt that the link has cut says nothing about it. */
+    /**
+     * Records that the broker has refused the credentials. Other failures do not show that they have stopped working.
+     */
     synchronized void loginRefused() {
         acceptedAtNanos = null;
     }
@@ -182,8 +198,8 @@ final class ConnectBudget {
     }
 
     /**
-     * A subscriber's queue may overflow in one long gap. So once half of a minute's connects are used, the others are
-     * spread over the rest of that minute.
+     * Returns the minimum time between two connects of a subscriber. Its queue at the broker may overflow in one long
+     * gap, so once half of a minute's connects are used, the others are spread over the rest of that minute.
      */
     private long spacingNanos(int limit) {
         long spacing = 0;
@@ -211,7 +227,8 @@ final class ConnectBudget {
     }
 
     /**
-     * Whether a suspect may be sent. After a hang-up, the next one must not leave other topics without a connection.
+     * Whether a suspected poison message may be sent. If the last close was caused by one, this requires that the next
+     * reconnect needs no wait, so that another close does not leave the other topics without a connection.
      */
     synchronized boolean canAffordHangUp(BrokerSettings broker, long now) {
         refill(broker, now);
@@ -262,7 +279,10 @@ final class ConnectBudget {
         refilledAtNanos += elapsed;
     }
 
-    /** {@code max_reconnect_delay_s} is the operator's bound on any wait, so it also speeds up the bucket. */
+    /**
+     * Returns the time to gain one token. {@code max_reconnect_delay_s} is the operator's bound on any wait, so it also
+     * shortens this time.
+     */
     private static Duration refillInterval(BrokerSettings broker) {
         Duration interval = broker.isLocal() || broker.certificates() != null ? NEARBY_REFILL : REFILL;
         Duration longest = broker.link().maxReconnectDelay();

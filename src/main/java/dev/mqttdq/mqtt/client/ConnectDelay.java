@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param remaining the time until the next attempt, as far as it is known
  * @param status describes a wait for the budget; null for any other
- * @param cause why the latest attempt of any user of the remote has failed; null unless the throttle reports it
+ * @param cause why the latest attempt of any connection to the remote has failed; null unless the throttle reports it
  */
 public record ConnectDelay(
         Reason reason,
@@ -36,7 +36,8 @@ public record ConnectDelay(
 
     /**
      * Ends the current back-off of all connections to a broker. The budget still applies, and a remote that is still
-     * unreachable gets one attempt for all of them. An attempt that is running counts as too early. Thread-safe.
+     * unreachable gets one attempt for all of them. An attempt that is already running does not satisfy the request, so
+     * another follows at once if it fails. Thread-safe.
      */
     public static void endBackOff(Network network, BrokerSettings broker) {
         if (!broker.isListener()) {

@@ -13,12 +13,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One back-off for all users of a remote. While a server has no connection and refuses new ones, only one at a time
- * gets a permit, so that it gets the retries of one client. Thread-safe.
+ * One back-off for all publishers and subscribers (<i>users</i>) of a remote. While a server has no connection and
+ * refuses new ones, only one user at a time gets a permit to retry, so that the server sees no more attempts than from
+ * a single client. Thread-safe.
  */
 final class ConnectThrottle {
 
-    /** How soon the waiting users follow the first one that connects. */
+    /** The waiting users ask again at this interval, so they follow this soon after the first one connects. */
     private static final Duration POLL = Duration.ofMillis(250);
 
     /**
@@ -69,7 +70,7 @@ final class ConnectThrottle {
         return open.containsKey(server);
     }
 
-    /** @param sockets an attempt that has opened several counts as many */
+    /** @param sockets the number of sockets that the attempt has opened; each counts as a failure */
     synchronized void failed(ServerAddress server, RemoteException cause, int sockets, long startedAt, long now) {
         if (open.containsKey(server)) {
             return;
@@ -77,11 +78,11 @@ final class ConnectThrottle {
         Outage outage = outages.computeIfAbsent(server, any -> new Outage(cause));
         outage.cause = cause;
         if (cause.reason() == RemoteException.Reason.REASON_CODE && !outage.answered) {
-            // The server is back, and may refuse only this client ID.
+            // The server is reachable again, and may refuse only this client ID. So each waiting user gets an attempt.
             outage.answered = true;
             outage.released.addAll(outage.waiting);
         }
-        // Attempts that overlap are one failure.
+        // Attempts that overlap in time count as one failure.
         if (outage.failures == 0 || startedAt - outage.lastFailure >= 0) {
             outage.failures += outage.failures == 0 ? 1 : sockets;
             outage.maxSockets = sockets;

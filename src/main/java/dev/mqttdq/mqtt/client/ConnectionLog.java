@@ -31,12 +31,15 @@ public final class ConnectionLog {
 
     private static final long MAX_BETWEEN_REASONS = Duration.ofHours(1).toNanos();
 
-    /** This many outages in a row are logged at once. A link that stays up for {@link #STABLE} begins a new row. */
+    /**
+     * This many outages in a row are logged without delay. The count starts over when the link stays up for
+     * {@link #STABLE}.
+     */
     private static final int OUTAGES_LOGGED_AT_ONCE = 3;
 
     private static final long STABLE = Duration.ofMinutes(5).toNanos();
 
-    /** A further outage is logged when it has lasted this long, which doubles with each. */
+    /** A further outage is logged only when it has lasted this long. The time doubles with each logged outage. */
     private static final long NOTABLE_OUTAGE = Duration.ofMinutes(1).toNanos();
 
     private static final int MAX_DOUBLINGS = 4;
@@ -137,7 +140,7 @@ public final class ConnectionLog {
     synchronized void negotiated(Object connection, ServerAddress broker, ProtocolVersion version, boolean downgraded) {
         open.put(connection, new Negotiated(broker, version, downgraded));
         if (!downgraded && !downgradeLogged) {
-            // The search below would visit thousands of relays for each new one.
+            // The search below is skipped, because it would visit thousands of connections for each new one.
             return;
         }
         Warning downgrade = downgrade();

@@ -120,7 +120,8 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
     }
 
     /**
-     * The steps before CONNECT, for settings whose exact client ID a running connection uses with other credentials.
+     * Runs only the steps before CONNECT. It is for settings whose fixed {@code clientid} is in use by a running
+     * connection with other credentials, which a CONNECT would displace.
      */
     public static List<Step> runWithoutLogin(Network network, ConnectionSettings settings, LongSupplier nanoTime) {
         ConnectionTester tester = new ConnectionTester(network, settings, nanoTime);
@@ -198,7 +199,10 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
         }
     }
 
-    /** Describes the untrusted certificate; empty if the server presented none. */
+    /**
+     * Repeats the handshake without verification, to describe the server's certificate. Returns an empty text if that
+     * fails too.
+     */
     private String presented() {
         SslSettings trusting = Records.copy(SslSettings.class, broker.ssl(), Map.of("verify", Verify.VERIFY_NONE));
         try {

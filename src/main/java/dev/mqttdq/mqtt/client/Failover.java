@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the current server of a broker, which all its connections use. A failed attempt only starts a
- * {@link ServerCheck}, because the site's own link may be the cause. While a fallback server is current, the primary is
- * checked at the interval of {@code primary_retry_s}, and at once after an outage.
+ * Chooses which of a broker's servers, the primary or a fallback, all its connections use. A failed attempt does not
+ * switch servers, because the site's own link may be the cause; it only starts a {@link ServerCheck}. While a fallback
+ * server is current, the primary is checked at the interval of {@code primary_retry_s}, and at once after an outage.
  *
  * <p>It has no timers: the {@link SupervisedConnection}s report to it and poll it, so nothing is checked for a broker
  * that is no longer used. Thread-safe; the checks belong to one I/O thread.

@@ -19,7 +19,10 @@ record InflightLimit(BrokerSettings broker, int messages, int qos2) {
         return new InflightLimit(broker, NONE, NONE);
     }
 
-    /** Returns the limits after a close with so many messages in flight. EMQX's default is tried first. */
+    /**
+     * Returns lower limits after the broker has closed a connection with this many messages in flight. If the QoS 2
+     * messages exceeded EMQX's default limit, that limit is tried first; otherwise one of the numbers is halved.
+     */
     InflightLimit below(int sentMessages, int sentQos2) {
         int ofEmqx = Profile.EMQX.limits().inflightQos2();
         if (sentQos2 > ofEmqx) {

@@ -26,24 +26,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a broker allows only one connection for its credentials, and what that connection has to be. Such a broker
- * often has one session for them too, which a publisher's clean start would discard. So publishers use the connection
- * of the source session, if there is one. The limit weakens QoS 2, so only a {@link Check} imposes it. Thread-safe.
+ * Detects a broker that allows only one connection per account, so that all publishers and subscribers must share one.
+ * Such a broker often has only one session per account too, which a publisher's clean start would discard. So
+ * publishers use the connection of the <i>source session</i>, in which the bridges subscribe, if there is one. Sharing
+ * weakens QoS 2, so the limit is imposed only after a {@link Check} has proved it. Thread-safe.
  */
 final class LoginLimit {
 
     private static final Logger log = LoggerFactory.getLogger(LoginLimit.class);
 
-    /** How long a broker takes at most to close the earlier connection. */
+    /** The longest time that a broker takes to close the earlier connection after it has accepted a second one. */
     private static final Duration WINDOW = Duration.ofSeconds(1);
 
-    /** Lets the messages in flight complete, and shows that a connection survives without a second one. */
+    /**
+     * The pause before a check. It lets the messages in flight complete, and shows that a connection survives without a
+     * second one.
+     */
     private static final Duration QUIET = Duration.ofSeconds(2);
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(10);
     private static final Duration COEXISTENCE_VALID = Duration.ofMinutes(5);
 
-    /** A stored limit may be outdated, or the guess of an earlier release. */
+    /**
+     * A limit that was restored from an earlier process is checked after this time. It may be outdated, or an earlier
+     * release may only have guessed it.
+     */
     private static final Duration RESTORED_CHECK = Duration.ofSeconds(30);
 
     private enum Result {
@@ -65,7 +72,7 @@ final class LoginLimit {
     private volatile @Nullable ConnectionSettings sourceSession;
     private volatile @Nullable Will will;
 
-    /** @param connections a synchronized, live view of those to the broker */
+    /** @param connections a synchronized, live view of the connections to the broker */
     LoginLimit(
             BrokerSettings broker, Collection<Watched> connections, Network.IoThread ioThread, RandomGenerator random) {
         this.broker = broker;
@@ -77,7 +84,10 @@ final class LoginLimit {
         coexistedAtNanos = nextCheckNanos - COEXISTENCE_VALID.toNanos();
     }
 
-    /** An exact client ID has one connection anyway. */
+    /**
+     * Whether the broker has credentials and no fixed {@code clientid}. With a fixed client ID, there is only one
+     * connection anyway.
+     */
     static boolean mayApplyTo(BrokerSettings broker) {
         AccessSettings access = broker.access();
         boolean hasCredentials = !broker.username().isEmpty()
@@ -137,7 +147,8 @@ final class LoginLimit {
                 && now - coexistedAtNanos >= COEXISTENCE_VALID.toNanos()
                 && (checking || (!others.isEmpty() && !besideEstablished));
         if (suspected && !imposed && !checking && now - nextCheckNanos >= 0) {
-            // An ACL is sure to allow this ID, but a session under it must not be touched.
+            // The check borrows the lost connection's client ID, which the broker's ACL is sure to allow, unless that
+            // ID has a persistent session.
             beginCheck(lost.settings.sessionExpiry().isZero() ? lost.settings : null);
         }
         return suspected;
@@ -148,7 +159,10 @@ final class LoginLimit {
         sourceSession = settings;
     }
 
-    /** Does nothing once this process has used the source session, because it then knows better. */
+    /**
+     * Imposes a limit that an earlier process has found. It does nothing once this process has used the source session,
+     * because its own observations are then more recent.
+     */
     synchronized void restore(ConnectionSettings stored) {
         if (sourceSession == null) {
             sourceSession = stored;
@@ -166,7 +180,7 @@ final class LoginLimit {
 
     /** The settings of a connection for all publishers, without a session that would belong to one of them. */
     static ConnectionSettings withoutSession(ConnectionSettings wanted) {
-        // Status messages ask for MQTT 3.1.1, which must not downgrade the bridges.
+        // Status messages ask for MQTT 3.1.1, which must not downgrade the connection that the bridges share with them.
         ConnectionSettings settings = wanted.version() == ProtocolVersion.V4
                 ? ConnectionSettings.ofPublisher(
                                 wanted.broker(), wanted.broker().protoVer(), wanted.clientId(), wanted.keepalive())
@@ -201,17 +215,18 @@ final class LoginLimit {
         });
     }
 
-    /** @param lost the connection whose client ID the second one borrows; null for that of a probe */
+    /** @param lost the connection whose client ID the second connection borrows; null to use a probe's client ID */
     private void beginCheck(@Nullable ConnectionSettings lost) {
         checking = true;
         String clientId = lost == null ? null : lost.clientId();
-        // A slow link may need longer to become idle.
+        // The pause grows with each inconclusive check, because a slow link may need longer to become idle.
         after(capped(QUIET.multipliedBy(1L + inconclusiveChecks)), () -> {
             List<Watched> open =
                     logins().filter(login -> login.acceptedAtNanos != null).toList();
             ConnectionSettings second = open.size() == 1 ? secondConnection(open.get(0).settings, clientId) : null;
             if (second != null) {
-                // Outside this lock, because the watch calls this class under its own.
+                // This runs outside this object's lock, to avoid a deadlock: the BrokerWatch calls this class while it
+                // holds its own.
                 ioThread.schedule(Duration.ZERO, () -> openIfAllowed(open.get(0), second, lost));
             } else {
                 endCheck(Result.UNKNOWN);
@@ -225,7 +240,10 @@ final class LoginLimit {
                 .with(open.options().withMarker(null).withObserver(ConnectionObserver.NONE));
     }
 
-    /** All users wait for a check, so it must not wait for the limit on connects. */
+    /**
+     * Opens the second connection, or ends the check if the limit on connects would delay it. All publishers and
+     * subscribers wait during a check, so it must be quick.
+     */
     private void openIfAllowed(Watched first, ConnectionSettings second, @Nullable ConnectionSettings lost) {
         // The budget of a pooled connection cannot be found by its client ID alone.
         ConnectionSettings charged = second;
@@ -278,8 +296,9 @@ final class LoginLimit {
     }
 
     /**
-     * Opens a second connection beside an idle one. It requests the same session expiry and acknowledges nothing, so
-     * the session and its QoS 1 and 2 messages survive if it displaces the first. Each step holds the limit's lock.
+     * Opens a second connection while the first is idle, to see whether the broker closes the first. It requests the
+     * same session expiry and acknowledges nothing, so the session and its QoS 1 and 2 messages survive if it displaces
+     * the first. Each step holds the lock of the {@link LoginLimit}.
      */
     private final class Check implements ConnectionListener<BrokerConnection> {
         private final Watched first;
@@ -301,7 +320,8 @@ final class LoginLimit {
             if (facts == null) {
                 after(QUIET, () -> end(connections.contains(first) ? Result.COEXISTED : Result.UNKNOWN));
             } else if (facts.mayBeTakeover() && facts.hadNothingInFlight()) {
-                // A link that ends every connection at that age would end the second one too.
+                // The second connection must outlive the first one's age, to rule out a link that ends every connection
+                // at that age.
                 after(imposed ? Duration.ZERO : capped(facts.lifetime().plus(WINDOW)), () -> end(Result.DISPLACED));
             } else {
                 end(Result.UNKNOWN);

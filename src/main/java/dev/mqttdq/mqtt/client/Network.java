@@ -47,7 +47,9 @@ import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.stereotype.Component;
 
 /**
- * Creates all connections to brokers, and the loops that use them, on one {@link Platform}.
+ * Creates all connections to brokers, and the loops that use them, on one {@link Platform}. A <i>user</i> is a
+ * publisher or subscriber, and several may share one connection. A broker has an <i>exact</i> client ID if its
+ * {@code clientid} is set; all its users then share the one connection with that ID.
  */
 @Component
 public final class Network implements AutoCloseable {
@@ -145,7 +147,7 @@ public final class Network implements AutoCloseable {
         return future;
     }
 
-    /** A loop for the source session of a bridge. */
+    /** Creates a loop for the source session of a bridge, which receives and stores its messages. */
     public SerialLoop ingressLoop(String bridge, LongSupplier nanoTime) {
         return new SerialLoop(platform.nextIngressThread(), "bridge", bridge, "ingress", nanoTime, platform.waiter());
     }
@@ -174,7 +176,7 @@ public final class Network implements AutoCloseable {
             return new SerialLoop(thread, "bridge", bridge, role, nanoTime, platform.waiter());
         }
 
-        /** The same for a message queue. */
+        /** Like {@link #loopOfBridge}, for a message queue. */
         public SerialLoop loopOfQueue(String queue, String role, LongSupplier nanoTime) {
             return new SerialLoop(thread, "queue", queue, role, nanoTime, platform.waiter());
         }
@@ -196,7 +198,10 @@ public final class Network implements AutoCloseable {
                     watchKey(broker), any -> new BrokerWatch(broker, this, random(), Network.this::reportOutage));
         }
 
-        /** Whether a further connection with a clean start could discard the session of a bridge. */
+        /**
+         * Whether a further connection with a clean start could discard the session in which a bridge subscribes,
+         * because the broker has only one session per account.
+         */
         boolean wouldEndSourceSession(BrokerSettings broker) {
             LoginLimit limit = watch(broker).loginLimit();
             return limit.appliesTo(broker) && limit.sourceSession() != null;
@@ -212,7 +217,7 @@ public final class Network implements AutoCloseable {
             return new BrokerConnection(settings, services, thread, budget, listener, messages);
         }
 
-        /** The same for one that acknowledges no message. */
+        /** Creates an unconnected, dedicated connection that acknowledges no message. */
         BrokerConnection dedicated(ConnectionSettings settings, ConnectionListener<? super BrokerConnection> listener) {
             return dedicated(settings, ReceiveBudget.unlimited(), listener, MessageListener.NONE);
         }
@@ -313,7 +318,10 @@ public final class Network implements AutoCloseable {
         }
     }
 
-    /** Which of the remote's shared {@code connections} a user gets; -1 for none. */
+    /**
+     * Returns the index of the connection that a user gets in the remote's pool of {@code connections}; -1 if it does
+     * not use the pool.
+     */
     static int pooledIndex(ConnectionSettings settings) {
         int connections = settings.broker().connections();
         // Without an exact client ID, status messages keep a connection of their own for their will.
@@ -321,7 +329,7 @@ public final class Network implements AutoCloseable {
                 && !settings.receiving()
                 && settings.will() == null
                 && !settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID);
-        // The IDs of a bridge differ in their last digit, which spreads them over the connections.
+        // The client IDs of a bridge differ in their last digit, which spreads them over the connections.
         return pooled ? Math.floorMod(settings.clientId().hashCode(), connections) : -1;
     }
 
@@ -342,7 +350,7 @@ public final class Network implements AutoCloseable {
         outageListeners.forEach(listener -> listener.accept(broker));
     }
 
-    /** The active conclusions about a broker, most severe first. */
+    /** Returns the current warnings about a broker, most severe first. */
     public List<Warning> warnings(BrokerSettings broker) {
         BrokerWatch watch = watches.get(watchKey(broker));
         return watch == null ? List.of() : watch.warnings(broker);
@@ -367,12 +375,14 @@ public final class Network implements AutoCloseable {
         return probeDrops.computeIfAbsent(watchKey(broker), any -> new ProbeDrops());
     }
 
-    /** Whether all users of the broker share one connection, because their own displaced each other. */
+    /**
+     * Whether all users of the broker share one connection, because their separate connections displaced each other.
+     */
     public boolean allowsOneConnection(BrokerSettings broker) {
         return loginLimit(broker) != null;
     }
 
-    /** Applies a limit that an earlier process has found. Call it before connecting. */
+    /** Applies the limit of one connection per account that an earlier process has found. Call it before connecting. */
     public void restoreConnectionLimit(BrokerSettings broker, String sourceClientId) {
         if (LoginLimit.mayApplyTo(broker) && broker.address() != null) {
             BrokerWatch watch = nextIoThread().watch(broker);

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports changes of a broker's credential files, certificate files and SSL bundle. It waits until they are unchanged
- * for one more poll, so that a key matches its certificate, and until all are valid.
+ * Reports changes of a broker's credential files, certificate files and SSL bundle. It reports a change only when the
+ * files have stayed the same for one more poll, so that a key matches its certificate, and when all are valid.
  *
  * <p>Its polls run one after another on threads that may block. It reports on the runtime's loop, and ends with it.
  */
@@ -61,7 +61,8 @@ public final class RenewedFiles {
         if (!files.hasVersionInUse()) {
             files.markInUse();
         }
-        // Files that were restored are validated too, which withdraws the warning.
+        // Files that were rejected are validated again even without a change from the version in use, so that restoring
+        // them clears the warning.
         if (files.hasStableChange() || (rejected && files.isStable())) {
             rejected = !areUsable();
             if (!rejected && now != null && files.hasStableChange()) {

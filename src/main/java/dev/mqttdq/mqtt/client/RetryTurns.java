@@ -6,20 +6,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first-come, first-served order of users that poll for the permission to retry. Without it, the user that polls
- * most often would get every retry. Thread-safe; times are monotonic nanoseconds.
+ * Lets the bridges (<i>users</i>) that share a connection retry their suspected poison messages in first-come,
+ * first-served order. They poll for the permission, so without this order the one that polls most often would get every
+ * retry. Thread-safe; times are monotonic nanoseconds.
  */
 public final class RetryTurns {
 
-    /** Users poll at least once a second. One that takes longer has stopped, or lacks a connection or a token. */
+    /**
+     * The first user loses its place after it has blocked others for this long. Users poll at least once a second, so
+     * it has stopped, or it lacks a connection or a token of the {@link ConnectBudget}.
+     */
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** A retry needs a round trip to close its connection. Until then, the next user would waste its turn there. */
+    /**
+     * The next user waits this long after a retry. The broker needs a round trip to close the connection on that
+     * message, and a second retry before that would be wasted.
+     */
     private static final long OUTCOME_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final Set<Object> waiting = new LinkedHashSet<>();
 
-    /** Null unless a user is ready, and waits only for the first one. */
+    /** Since when a user that is ready has been waiting only for the first one; null if none has. */
     private @Nullable Long blockedSinceNanos;
 
     private @Nullable Object lastUser;
@@ -37,7 +44,7 @@ public final class RetryTurns {
         waiting.remove(user);
     }
 
-    /** The user retries now, on a connection that the others share. */
+    /** Records that the user is retrying its message now. */
     public synchronized void use(Object user, long now) {
         leave(user);
         lastUser = user;

@@ -18,8 +18,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * One check of a {@link Failover}, on connections that carry no messages. They have a client ID of their own, because
- * the servers may be nodes of one cluster. A server that refuses that ID is tried again with the bridge's.
+ * Tests a broker's servers for a {@link Failover}, on connections that carry no messages. These have a client ID of
+ * their own, because the servers may be nodes of one cluster, where the bridge's ID would take its session over. A
+ * server that refuses that ID is tried again with the bridge's.
  *
  * <p>A server has failed if an attempt at it fails while another server keeps responding promptly. The other server is
  * pinged from before that attempt until after it, so an outage of the link at any moment voids the check.
@@ -54,8 +55,9 @@ final class ServerCheck {
     }
 
     /**
-     * Some brokers keep one session for each account, whatever the client ID. A check therefore connects like the
-     * source session if there is one, so that it cannot discard that session.
+     * Returns the settings for the check's connections. Some brokers keep one session for each account, whatever the
+     * client ID. So if a bridge subscribes at the broker, the check requests a persistent session like that bridge, and
+     * cannot discard its session.
      */
     private ConnectionSettings sessionOf(ConnectionSettings user) {
         BrokerSettings broker = user.broker();
@@ -85,7 +87,12 @@ final class ServerCheck {
         result.run();
     }
 
-    /** @param found receives the first server that works, and the current one's failure; not called without proof */
+    /**
+     * Looks for another server to replace the current one.
+     *
+     * @param found receives the first server that works, and the current one's failure; it is called only if the check
+     *     proves that the current server has failed
+     */
     void findReplacement(BiConsumer<ServerAddress, RemoteException> found) {
         List<ServerAddress> others = new ArrayList<>(settings.broker().servers());
         others.removeIf(current::equals);
@@ -106,7 +113,8 @@ final class ServerCheck {
 
     private void retryCurrent(
             BrokerConnection candidate, Duration connectTime, BiConsumer<ServerAddress, RemoteException> found) {
-        // The connect took at least two round trips, but it may also have waited for the link.
+        // A response is expected within about twice the connect time, which includes at least two round trips. The
+        // timeout is capped, because the connect may also have waited for the link.
         Duration timeout = Collections.min(List.of(
                 connectTime.multipliedBy(2).plus(PING_INTERVAL),
                 settings.broker().connectTimeout().dividedBy(2)));
@@ -125,7 +133,7 @@ final class ServerCheck {
         });
     }
 
-    /** Cancels the check unless the response arrives in time. */
+    /** Pings the candidate, and cancels the check unless the response arrives in time. */
     private void ping(BrokerConnection candidate, Duration timeout, Runnable answered) {
         int request = ++requests;
         Runnable respond = () -> {

@@ -22,7 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows a source session from server to server. A message at a fallback server arrives soon or never:
+ * Chooses the server for a bridge's source session, in which it subscribes, when the broker has fallback servers. A
+ * message that a fallback server has queued for the session is delivered soon or never, so that it cannot arrive much
+ * later and out of order:
  *
  * <ul>
  *   <li>After an outage or a restart, the session first returns to the fallback server, which may have kept messages.
@@ -38,7 +40,10 @@ public final class SessionServers {
 
     private static final Logger log = LoggerFactory.getLogger(SessionServers.class);
 
-    /** Lets the session receive its backlog first, because in a cluster the test interrupts its connection. */
+    /**
+     * The wait before a {@link Cleanup}. It lets the session receive its backlog first, because in a cluster the
+     * cleanup interrupts the session's connection.
+     */
     private static final Duration CLEANUP_DELAY = Duration.ofSeconds(10);
 
     /** A cluster closes the earlier connection of a client ID well within this time. */
@@ -110,14 +115,15 @@ public final class SessionServers {
     public void connected(SubscribingConnection accepted, ConnectionSettings settings) {
         connection = accepted;
         ServerAddress server = accepted.server();
-        // A server that is no longer current gets only this one connection.
+        // A server that is no longer current gets only this one connection, to collect the messages that it has kept.
         resumesAtFallback = keepsMessages(server) && server.equals(failover.server(broker));
         if (!server.equals(last())) {
             servers.removeIf(earlier -> earlier.equals(server) || !keepsMessages(earlier));
             servers.add(0, server);
             retries.reset();
         }
-        // Also without a change, so that the stored list loses the servers that an edit has removed.
+        // The list is saved even if the server is the same, so that servers that were removed from the configuration
+        // disappear from it.
         save.accept(servers);
         scheduleCleanup(accepted, settings.passive());
     }
@@ -159,8 +165,9 @@ public final class SessionServers {
     }
 
     /**
-     * One attempt to end the session at a fallback server. It first resumes that session and acknowledges nothing. If
-     * the session's own connection survives that, a second connection with a clean start ends it.
+     * One attempt to end the session at a fallback server. It first opens a connection there (the <i>visit</i>) that
+     * resumes that session and acknowledges nothing. If the session's own connection survives that, the servers are
+     * independent, and a second connection with a clean start ends the session.
      */
     private final class Cleanup implements ConnectionListener<BrokerConnection> {
 
@@ -217,7 +224,10 @@ public final class SessionServers {
             }
         }
 
-        /** The server has closed the session's connection. If the link still works, the visit has taken it over. */
+        /**
+         * Handles a close of the session's own connection by its server. If the visit still answers a ping, the link
+         * works, so the visit has taken the session over.
+         */
         void sessionWasInterrupted() {
             if (accepted && !ending) {
                 visit.ping(unlessClosed(this::keepSharedSession));

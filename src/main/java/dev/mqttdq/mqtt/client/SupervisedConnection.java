@@ -38,9 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a connection to a broker, with a new {@link MqttConnection} for each attempt. Late events of a discarded
- * connection are ignored. Each attempt waits until it has no {@link ConnectDelay}. The connection moves when the
- * {@link Failover} chooses another server.
+ * Keeps one publisher or subscriber (the <i>user</i>) connected to a broker, with a new {@link MqttConnection} for each
+ * attempt. Late events of a discarded connection are ignored. Each attempt waits until it has no {@link ConnectDelay}.
+ * The connection moves when the {@link Failover} chooses another server.
  *
  * <p>Belongs to one {@link SerialLoop}, on which its listener runs. Any thread may call {@link #budgetWait} and
  * {@link #untilNextAttempt}.
@@ -66,7 +66,10 @@ public final class SupervisedConnection {
     }
 
     private static final Logger log = LoggerFactory.getLogger(SupervisedConnection.class);
-    /** How soon a wait ends early: for a new message, on request, or because a shared connection is open again. */
+    /**
+     * A waiting connection checks at this interval whether its wait can end early: for a new message, on request, or
+     * because a shared connection is open again.
+     */
     private static final Duration POLL = Duration.ofMillis(250);
 
     private static final Duration CHECK_POLL = Duration.ofMillis(100);
@@ -76,7 +79,10 @@ public final class SupervisedConnection {
 
     private static final Duration MIN_SHORT_ATTEMPT = Duration.ofSeconds(3);
 
-    /** Among short attempts, one gets the whole connect timeout after this many times the {@link #maxDelay}. */
+    /**
+     * While attempts are {@linkplain #shorten shortened}, one gets the whole connect timeout after this many times the
+     * {@link #maxDelay}.
+     */
     private static final int DELAYS_PER_FULL_ATTEMPT = 100;
 
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
@@ -112,7 +118,7 @@ public final class SupervisedConnection {
     private @Nullable VersionProbe versionProbe;
     private long connectedSince;
 
-    // These belong to the latest attempt's broker and client ID. An auxiliary connection has only a budget.
+    // These belong to the latest attempt's broker and client ID. An auxiliary connection (see Role) has only a budget.
     private @Nullable BrokerWatch watch;
     private @Nullable ConnectBudget budget;
     private @Nullable ConnectThrottle throttle;
@@ -131,12 +137,15 @@ public final class SupervisedConnection {
     /** Whether the listener has learned of a failed attempt since the last connection. */
     private boolean outageReported;
 
-    /** The time for which a new connection still shows a conflict. */
+    /** For how long after a reconnect the status still shows a client ID conflict. */
     private Duration conflictVisible = Duration.ZERO;
 
     /**
-     * @param watched whether the broker's {@link BrokerWatch} sees the connections. It does not see auxiliary ones,
-     *     such as the drop counter's, whose closes say nothing about the bridges.
+     * How the connection is used, for publishing or for subscribing.
+     *
+     * @param watched whether the broker's {@link BrokerWatch} sees the connections. It does not see <i>auxiliary</i>
+     *     ones, such as the one that reads the broker's counter of dropped messages, because their closes say nothing
+     *     about the bridges.
      */
     private record Role<C extends MqttConnection>(
             BiFunction<ConnectionSettings, ConnectionListener<C>, C> factory,
@@ -195,7 +204,9 @@ public final class SupervisedConnection {
         return new SupervisedConnection(connectionLog, loop, ioThread, settings, backOff, role);
     }
 
-    /** Lets the user's messages count at a close. Call it before the start. */
+    /**
+     * Lets the {@link ClosePolicy} consider the user's messages when the connection closes. Call it before the start.
+     */
     public SupervisedConnection carrying(Workload workload) {
         policy = new ClosePolicy(backOff, workload);
         return this;
@@ -209,7 +220,10 @@ public final class SupervisedConnection {
         maxDelay = limit;
     }
 
-    /** The settings from which the delays and the budget's refill follow. */
+    /**
+     * Returns the settings that determine the reconnect delays and the budget's refill rate, with the limit of
+     * {@link #reconnectWithin} applied.
+     */
     private ConnectionSettings paced(ConnectionSettings wanted) {
         if (maxDelay == null || refused || wanted.broker().link().maxReconnectDelay() != null) {
             return wanted;
@@ -224,7 +238,7 @@ public final class SupervisedConnection {
         policy.brokerIsReachable();
     }
 
-    /** Begins to connect; from now on there is a connection or an attempt at one, or a wait for the next. */
+    /** Starts connecting, and keeps reconnecting until {@link #stop()}. */
     public void start() {
         loop.assertOnLoop();
         if (state == State.STOPPED) {
@@ -274,8 +288,8 @@ public final class SupervisedConnection {
     }
 
     /**
-     * Lets the listener wait for its messages in flight before the connection moves to another server or to MQTT 5.
-     * It may discard a task, which is then offered again.
+     * Sets the executor for planned reconnects, to another server or with MQTT 5, so that the listener can first wait
+     * for its messages in flight. The executor may discard a task, which is then offered again.
      */
     public SupervisedConnection reconnectingThrough(Executor whenIdle) {
         plannedReconnects = whenIdle;
@@ -333,14 +347,19 @@ public final class SupervisedConnection {
         return action;
     }
 
-    /** Whether a message may be sent that is likely to close the connection. */
+    /**
+     * Whether the connect budget allows sending a suspected poison message, which is likely to close the connection.
+     */
     public boolean canAffordHangUp() {
         return budget == null
                 || attempt == null
                 || budget.canAffordHangUp(attempt.settings.broker(), ioThread.nanoTime());
     }
 
-    /** The bridges that wait to retry a parked message on this connection. Call it while connected. */
+    /**
+     * Returns the queue of the bridges that wait to retry a suspected poison message on this connection. Call it while
+     * connected.
+     */
     public RetryTurns retryTurns() {
         return Objects.requireNonNull(budget).retryTurns();
     }
@@ -358,7 +377,8 @@ public final class SupervisedConnection {
     }
 
     /**
-     * Confirms the lease before each attempt, so that a former owner does not take the client ID back from the new one.
+     * Confirms the lease, which proves that this instance owns the bridge, before each attempt. A former owner then
+     * does not take the client ID back from the new one.
      */
     public SupervisedConnection guardedBy(Lease owned) {
         lease = owned;
@@ -375,8 +395,8 @@ public final class SupervisedConnection {
         }
         wait = new Wait(delay, loop.nanoTime());
         if (delay.reason() != ConnectDelay.Reason.THROTTLE) {
-            // It may have asked for a permit while a shared attempt was open. Keeping that place would block the
-            // others.
+            // This gives up its place in the throttle's queue, which it may have taken while a shared attempt was open.
+            // Keeping that place would block the other users.
             cancelTimers();
         }
         pollAfter(delay.remaining(), () -> connectWhenDue(last));
@@ -396,7 +416,8 @@ public final class SupervisedConnection {
         ConnectionSettings next = nextSettings();
         // The back-off of one server does not delay the first attempt at another.
         ConnectionSettings retried = last != null && last.server().equals(next.server()) ? last : null;
-        // An auxiliary connection may be stopped and started with each reconnect of a bridge.
+        // An auxiliary connection always needs a token, because it may be stopped and started with each reconnect of a
+        // bridge.
         boolean needsToken = retried != null || !role.watched();
         ConnectBudget.Wait forBudget = budgetFor(next).request(paced(next).broker(), needsToken, now);
         Duration ownBackOff = retried == null ? Duration.ZERO : remainingBackOff();
@@ -434,7 +455,7 @@ public final class SupervisedConnection {
         return policy.remainingDelay(budget != null && budget.isOpen(), loop.nanoTime());
     }
 
-    /** The failed attempt of another user stands for this one's. */
+    /** Reports the failed attempt of another user as this one's, because the throttle lets only one of them try. */
     private void adoptFailure(ServerAddress server, RemoteException cause) {
         if (!outageReported) {
             outageReported = true;
@@ -511,8 +532,9 @@ public final class SupervisedConnection {
     }
 
     /**
-     * An attempt that began on a silent link may hang long after the link is back, so it is replaced early. Now and
-     * then one gets the whole connect timeout, because the link may have become much slower.
+     * Ends the attempt early if it gets no response, because an attempt that began during an outage may hang long after
+     * the link is back. Now and then an attempt gets the whole connect timeout, because the link may have become much
+     * slower.
      */
     private void shorten(Attempt<?> which, Duration limit, Duration lastConnectTime) {
         if (which.startedAtNanos - fullAttemptAtNanos > limit.toNanos() * DELAYS_PER_FULL_ATTEMPT) {
@@ -524,7 +546,7 @@ public final class SupervisedConnection {
             if (attempt == which && which.acceptedAtNanos == null) {
                 String cause = "connection failed: no response within " + timeout.toSeconds() + " s";
                 end(which, new RemoteException(RemoteException.Reason.CONNECT_FAILED, cause).afterUnansweredConnect());
-                // The attempt has lasted as long as the delay would.
+                // The attempt has lasted as long as the delay would, so the next one begins at once.
                 policy.brokerIsReachable();
             }
         });
@@ -583,7 +605,8 @@ public final class SupervisedConnection {
         state = State.CONNECTED;
         outageReported = false;
         if (throttle != null) {
-            // A shared connection may be open at another server. The users of the permit's server must not wait.
+            // A shared connection may be open at another server than the one for which this user holds the throttle's
+            // permit. The permit is returned, so that the users of that server do not wait.
             throttle.leave(this);
         }
         log.debug("{}: connected", which.settings.clientId());
@@ -595,10 +618,14 @@ public final class SupervisedConnection {
         which.listener.connected(which.connection, connack);
     }
 
-    /** A downgrade is an inference about the server, so it is reported and checked again. */
+    /**
+     * Reports a fallback to MQTT 3.1.1, and starts probing for MQTT 5, because the fallback rests only on an inference
+     * about the server.
+     */
     private void watchVersion(ConnectionSettings wanted, ServerAddress server, ProtocolVersion negotiated) {
         String exact = wanted.broker().link().clientid();
-        // The connection of an exact client ID follows the broker's settings, not those of a publisher.
+        // With a fixed clientid, the shared connection has the version of the broker's settings, not that of a
+        // publisher.
         ConnectionSettings inUse = exact == null || wanted.receiving()
                 ? wanted
                 : ConnectionSettings.ofReceiver(wanted.broker(), exact, Duration.ZERO);
@@ -652,7 +679,9 @@ public final class SupervisedConnection {
         role.listener().disconnected(reason);
     }
 
-    /** A server that refuses this client and serves others has not failed. */
+    /**
+     * Reports a failed attempt to the {@link Failover}, unless the server refuses only this client and serves others.
+     */
     private void reportFailure(ConnectionSettings failed, RemoteException reason) {
         BrokerWatch broker = ioThread.watch(failed.broker());
         boolean servesOthers = reason.isRefusedConnect() && broker.throttle().hasConnection(failed.server());

@@ -14,8 +14,9 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks at intervals whether a server accepts MQTT 5 after a downgrade, which is only an inference. The working
- * connection is not touched. Belongs to the loop of that connection's user.
+ * Checks at intervals whether a server accepts MQTT 5 after a fallback to MQTT 3.1.1, because that fallback rests only
+ * on an inference. It uses a connection of its own, and does not touch the working one. Belongs to the loop of the
+ * publisher or subscriber that owns the working connection.
  */
 final class VersionProbe implements ConnectionListener<BrokerConnection> {
 

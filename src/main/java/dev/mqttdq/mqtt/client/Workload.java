@@ -3,8 +3,9 @@ package dev.mqttdq.mqtt.client;
 import dev.mqttdq.mqtt.packet.RemoteException;
 
 /**
- * The facts about a user's messages that the {@link ClosePolicy} needs. The defaults describe a user that never
- * suspects a message. Called on the user's loop.
+ * The facts that the {@link ClosePolicy} needs about the messages of one publisher or subscriber (the <i>user</i>), to
+ * find a poison message on which the broker closes the connection. The defaults describe a user that never suspects a
+ * message. Called on the user's loop.
  */
 public interface Workload {
 
@@ -18,7 +19,10 @@ public interface Workload {
         SEVERAL,
         /** One message, and nothing else on the connection. */
         ALONE,
-        /** The same for the retry of a parked message. */
+        /**
+         * Like {@link #ALONE}, and the message is the retry of a <i>parked</i> one, which was set aside after an
+         * earlier close.
+         */
         RETRY
     }
 
@@ -35,7 +39,10 @@ public interface Workload {
         return InFlight.NONE;
     }
 
-    /** Whether every packet in flight is younger than a round trip, or has its PUBREC. */
+    /**
+     * Whether the broker cannot have closed the connection in reaction to a PUBLISH: every packet in flight is younger
+     * than a round trip, or has its PUBREC.
+     */
     default boolean isTooEarlyForReaction() {
         return false;
     }
@@ -45,12 +52,15 @@ public interface Workload {
         return 0;
     }
 
-    /** Whether the remote has recently accepted a message that had hung up. */
+    /** Whether the remote has recently accepted a message on which it had closed the connection before. */
     default boolean hasRecentRecovery() {
         return false;
     }
 
-    /** Whether so few topics are parked that finding one more may use free reconnects. */
+    /**
+     * Whether so few topics are parked that the search for one more poison message may reconnect without tokens of the
+     * {@link ConnectBudget}.
+     */
     default boolean hasFewParkedTopics() {
         return false;
     }
@@ -60,7 +70,10 @@ public interface Workload {
         return false;
     }
 
-    /** Records the close against the lone message. True if its defect is proven or its timeout has expired. */
+    /**
+     * Records the close against the only message in flight. Returns true if that message is to be dead-lettered,
+     * because its defect is proven or its timeout has expired.
+     */
     default boolean recordHangUp(RemoteException reason) {
         return false;
     }

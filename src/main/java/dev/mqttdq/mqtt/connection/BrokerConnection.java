@@ -37,9 +37,10 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a broker in MQTT 3.1, 3.1.1 or 5.0, for one user or, through a {@code SharedConnection}, several. It
- * publishes through a {@link PublishWindow}, subscribes, and reports why the connection ended. Any thread may call,
- * except where a method says otherwise: calls move to the I/O thread, which owns all state.
+ * A connection to a broker in MQTT 3.1, 3.1.1 or 5.0, for one publisher or subscriber (a <em>user</em>) or, through a
+ * {@code SharedConnection}, several. It publishes through a {@link PublishWindow}, subscribes, and reports why the
+ * connection ended. Any thread may call, except where a method says otherwise: calls move to the I/O thread, which owns
+ * all state.
  *
  * <p>It is <em>connecting</em> while its {@link ConnectAttempt} opens sockets, <em>accepted</em> after the final
  * CONNACK, and <em>ready</em> once the session is checked and the listener is notified. It can be <em>closed</em> in
@@ -200,7 +201,10 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         }
     }
 
-    /** A later user of a shared connection has a stored session. Call it on the I/O thread. */
+    /**
+     * Gives the broker more time for its CONNACK, because a user that has joined this shared connection has a stored
+     * session. Call it on the I/O thread.
+     */
     public void expectSession() {
         attempt.expectSession();
     }
@@ -315,7 +319,9 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         });
     }
 
-    /** The silence of a planned close must not be mistaken for the end of the broker's backlog. */
+    /**
+     * False during a planned close: reading stops then, which must not be mistaken for the end of the broker's backlog.
+     */
     @Override
     public boolean isCaughtUp() {
         return plannedClose == null && pipeline().inbound.isCaughtUp();
@@ -404,7 +410,7 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
         });
     }
 
-    /** Finishes its exchanges, disconnects, and has its users connect again. */
+    /** Completes the messages in flight, disconnects, and makes the users connect again. */
     public void replace(String why) {
         execute(() -> {
             var unused = finishExchanges(why).thenRun(() -> {

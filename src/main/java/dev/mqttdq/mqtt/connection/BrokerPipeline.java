@@ -101,7 +101,8 @@ final class BrokerPipeline {
         if (broker.access().isWebSocket()) {
             Tunnels.addWebSocket(handlers, broker, version, settings.maxPacketSize());
         }
-        // Lenient: closing the connection on invalid UTF-8 would make the broker redeliver the message for ever.
+        // The decoder does not validate UTF-8, because closing the connection on an invalid string would make the
+        // broker redeliver the message for ever.
         handlers.addLast(frames, new MqttDecoder(Integer.MAX_VALUE, MAX_CLIENT_ID_BYTES, false));
         handlers.addLast(outbound.byteCounter(), MqttEncoder.INSTANCE);
         handlers.addLast(connect);

@@ -3,14 +3,15 @@ package dev.mqttdq.mqtt.connection;
 import java.time.Duration;
 
 /**
- * Decides when written QoS 0 messages are worth a ping. A ping and its response cost 64 bytes over TLS, or 26 if the
- * ping travels with a message. So a steady trickle shares one ping among several messages, while single messages and
- * bursts are confirmed at once. Belongs to the connection's I/O thread; times are monotonic nanoseconds.
+ * Decides when to send the ping whose response confirms that the broker has read the QoS 0 messages before it. A ping
+ * and its response cost 64 bytes over TLS, or 26 if the ping travels with a message. So a steady trickle of messages
+ * shares one ping among several, while single messages and bursts are confirmed at once. Belongs to the connection's
+ * I/O thread; times are monotonic nanoseconds.
  */
 final class ConfirmationSchedule {
 
     static final int MESSAGES_PER_PING = 8;
-    /** Below the time after which a bridge counts as stalled. */
+    /** The longest wait for a ping. It is below the time after which a bridge counts as stalled. */
     static final long MAX_WAIT = Duration.ofSeconds(20).toNanos();
 
     /** Messages that are closer together belong to one burst. */
@@ -25,7 +26,7 @@ final class ConfirmationSchedule {
     private int waiting;
 
     private long waitingSince;
-    /** Whether the trickle has stopped, so that the next gap says nothing about it. */
+    /** Whether the trickle has stopped, so that the gap before the next message is not used to estimate its rate. */
     private boolean stopped = true;
     /** Whether the waiting messages include the first one after such a stop. */
     private boolean restarted;

@@ -37,8 +37,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>It waits until the limit on connects allows a socket, and resolves the server's name.
- *   <li>It opens sockets until the broker <em>accepts</em> one. Each address, each step of the
- *       {@link VersionNegotiation}, a substitute client ID and an adapted will need a new socket.
+ *   <li>It opens sockets until the broker <em>accepts</em> one. A new socket is needed for each address, for each step
+ *       of the {@link VersionNegotiation}, for a substitute client ID, and for a will message without a refused
+ *       feature.
  *   <li>It runs the {@link MarkerCheck}, if the session has a marker. Then the attempt has <em>succeeded</em>.
  * </ol>
  */
@@ -106,7 +107,10 @@ final class ConnectAttempt {
         return pipeline;
     }
 
-    /** The running or failed check, which receives all messages; otherwise null. */
+    /**
+     * Returns the session check while it runs or after it has failed; otherwise null. It receives all incoming messages
+     * then.
+     */
     @Nullable
     MarkerCheck sessionCheck() {
         return sessionCheck;
@@ -161,7 +165,7 @@ final class ConnectAttempt {
         }
     }
 
-    /** The wait for the hard limit on connects does not count toward the connect timeout. */
+    /** Opens the socket once the limit on connects allows it. That wait does not count toward the connect timeout. */
     private void whenAllowed(Duration wait, Runnable openSocket) {
         if (!wait.isZero()) {
             cancelDeadline();
@@ -197,7 +201,8 @@ final class ConnectAttempt {
             connection.fail(noResponse(waited));
             return;
         }
-        // EMQX loads part of a session before its CONNACK, and destroys that session if the client connects again.
+        // The timeout is extended if a stored session is expected. EMQX loads part of a session before its CONNACK, and
+        // destroys that session if the client connects again.
         Duration loading = settings.keepalive().multipliedBy(2);
         if (expectsSession && waited.compareTo(loading) < 0 && last.channel.isActive() && !negotiation.mayBeIgnored()) {
             awaitsSession = true;
@@ -269,9 +274,9 @@ final class ConnectAttempt {
     }
 
     /**
-     * NATS refuses a dot in a client ID. The configured ID is always tried first, so a session under it is kept while
-     * the broker accepts it. The hash keeps IDs apart that differ only in their separators. Returns whether there is
-     * another ID to try.
+     * Replaces the characters that NATS refuses in a client ID, such as dots, and appends a hash that keeps apart IDs
+     * that differ only in those. The configured ID is always tried first, so a session under it is kept while the
+     * broker accepts it. Returns whether there is another ID to try.
      */
     private boolean substituteClientId() {
         // MQTT 3.1 has no room for the hash.
@@ -337,7 +342,10 @@ final class ConnectAttempt {
             }
         }
 
-        /** Each retry gets a share of the connect timeout, or more if the probe has shown that the link is slow. */
+        /**
+         * Returns the timeout for each retry of MQTT 5: a share of the connect timeout, or more if the probe with MQTT
+         * 3.1.1 has shown that the link is slow.
+         */
         private Duration retryTimeoutAfterProbe() {
             Duration share = broker.connectTimeout().dividedBy(VersionNegotiation.V5_RETRIES + 2);
             Duration slowLink =
@@ -376,7 +384,8 @@ final class ConnectAttempt {
                     || negotiation.rejected(code, thread.ticker().nanoTime())) {
                 reopen();
             } else if (code == 0) {
-                // During a retry of MQTT 5, the broker is known to be up.
+                // During a retry of MQTT 5 the broker is known to be up, so the close is not reported as a possible
+                // restart or outage.
                 RemoteException failure = withVersionHint(reason);
                 connection.fail(negotiation.isRetrying() ? failure : failure.asClosedConnect());
             } else if (handlers.version == ProtocolVersion.V5 && ReasonCodes.isUnsupportedVersion(code)) {

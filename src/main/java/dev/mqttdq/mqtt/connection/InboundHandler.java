@@ -172,7 +172,10 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
         return stopped || isBudgetExhausted() || loans.isWaiting();
     }
 
-    /** Responses ahead of the first message are read even if the budget is full. */
+    /**
+     * Whether the receive budget stops reading. A full budget does not do so before the first message, so that the
+     * responses ahead of it, such as CONNACK, are read.
+     */
     private boolean isBudgetExhausted() {
         return budget.isShut() || (hasDelivered && budget.isFull());
     }

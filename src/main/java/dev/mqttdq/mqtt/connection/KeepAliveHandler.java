@@ -17,7 +17,10 @@ import java.util.function.Consumer;
  */
 final class KeepAliveHandler extends ChannelInboundHandlerAdapter {
 
-    /** This exceeds a second's ping responses, including TLS and WebSocket framing. */
+    /**
+     * More bytes than this in a second count as incoming messages. Ping responses stay below it, including TLS and
+     * WebSocket framing.
+     */
     private static final int DATA_BYTES = 100;
 
     private static final int RECEIVING_SECONDS = 10;

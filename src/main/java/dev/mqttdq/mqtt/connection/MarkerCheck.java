@@ -14,14 +14,18 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets or verifies a {@link SessionMarker} before a new connection is used. An MQTT 5 broker reports on UNSUBSCRIBE
- * whether the subscription existed, which needs no permission to publish. Other brokers have to deliver an empty
- * message through it. Belongs to the connection's I/O thread.
+ * Sets or verifies a {@link SessionMarker}, the subscription that identifies a persistent session, before a new
+ * connection is used. An MQTT 5 broker reports on UNSUBSCRIBE whether the subscription existed, which needs no
+ * permission to publish. With other brokers, the check publishes an empty message to the marker's topic, and waits for
+ * its <i>echo</i>. Belongs to the connection's I/O thread.
  */
 final class MarkerCheck {
 
     private static final int NO_SUBSCRIPTION_EXISTED = 0x11;
-    /** A broker may route the message after it has answered the ping that follows it. */
+    /**
+     * How long to wait for the echo after the broker has confirmed the message. It may route the message only after it
+     * has answered the ping that follows it.
+     */
     private static final long ECHO_GRACE_SECONDS = 1;
 
     private final SessionMarker marker;
@@ -54,7 +58,8 @@ final class MarkerCheck {
             detectEchoNeed();
             unsubscribe(SessionMarker.ofCheck(expected, marker.checks()), code -> {
                 if (needsEcho) {
-                    // HiveMQ closes the connection on a publish to a $ topic, and VerneMQ drops it.
+                    // The echo first uses the topic without the $. HiveMQ closes the connection on a publish to a $
+                    // topic, and VerneMQ drops the message.
                     echo(SessionMarker.unreserved(expected), () -> verifyByEcho(expected));
                 } else {
                     finish(code == 0 ? null : "the broker has replaced it");
@@ -84,8 +89,9 @@ final class MarkerCheck {
     }
 
     /**
-     * Some brokers report success for any UNSUBSCRIBE. The fresh topic was never subscribed, so it reveals them. The
-     * next request can follow at once, because an echo is assumed until the response says otherwise.
+     * Detects brokers that report success for any UNSUBSCRIBE, by unsubscribing from the fresh topic, which was never
+     * subscribed. The next request can follow at once, because an echo is assumed to be needed until the response says
+     * otherwise.
      */
     private void detectEchoNeed() {
         unsubscribe(marker.fresh(), code -> needsEcho = code != NO_SUBSCRIPTION_EXISTED);
@@ -121,7 +127,10 @@ final class MarkerCheck {
         }
     }
 
-    /** A refusal is no reason not to publish: the session then fails its verification, and its messages are resent. */
+    /**
+     * Subscribes, and ends the check successfully even if the broker refuses. The connection can still publish; the
+     * session then fails its next verification, and its messages are resent.
+     */
     private void subscribe(String topic) {
         subscribe(topic, code -> finish(null));
     }

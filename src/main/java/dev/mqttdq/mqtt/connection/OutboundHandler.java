@@ -42,9 +42,12 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private static final int PACKET_IDS = 65_535;
 
-    /** Bounds the unconfirmed QoS 0 messages that a fast connection holds in memory. */
+    /**
+     * A confirmation is requested after this many bytes, which bounds the unconfirmed QoS 0 messages that a fast
+     * connection holds in memory.
+     */
     private static final int MAX_BYTES_WITHOUT_REQUEST = 32 << 10;
-    /** Bounds the cost of confirming a stream of QoS 0 messages. */
+    /** The minimum time between two scheduled confirmations, which bounds their cost for a stream of QoS 0 messages. */
     private static final long CONFIRMATION_INTERVAL = TimeUnit.SECONDS.toNanos(1);
 
     private final Channel channel;
@@ -54,14 +57,17 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final Deque<Qos0Write> unconfirmed = new ArrayDeque<>();
 
-    /** By the number of the ping. A PINGRESP has no packet ID, so only the order matches them. */
+    /**
+     * The callbacks for ping responses, by the number of the ping. A PINGRESP has no packet ID, so only the order
+     * matches it to its ping.
+     */
     private final Map<Long, Runnable> awaitedPings = new HashMap<>();
 
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
     final Qos0Confirmer confirmer = new Qos0Confirmer();
     private Runnable afterPubrel = () -> {};
 
-    // The packets that are being written.
+    // The state of writing packets.
     private TopicAliases aliases = new TopicAliases(0, 0);
     private int lastPacketId;
     private long pingsSent;
@@ -142,7 +148,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     void publish(OutboundPublish publish, PublishExchange exchange, Consumer<@Nullable RemoteException> result) {
         if (exchange.released) {
-            // The broker no longer knows the ID if only its PUBCOMP was lost.
+            // "Packet identifier not found" counts as success: the broker has completed the exchange, and only its
+            // PUBCOMP was lost.
             request(
                     exchange,
                     id -> Packets.reply(MqttMessageType.PUBREL, id),
@@ -201,8 +208,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Sends the only request besides a ping that has no effect. If its response overtakes that of a ping, the broker
-     * ignores pings.
+     * Unsubscribes from an unused filter, which is the only request besides a ping that has no effect. If its response
+     * arrives before that of an earlier ping, the broker ignores pings.
      */
     private void unsubscribeFromNothing() {
         long start = written;
@@ -289,7 +296,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         ping();
     }
 
-    /** Unrequested responses, which our own listener sends, must not leave the count behind. */
+    /**
+     * Returns the number that the response to the next ping will have. It also counts the responses, because the
+     * listener of another mqtt-dq instance sends some that were not requested.
+     */
     private long nextPingNumber() {
         return Math.max(pingsSent, confirmer.pingResponses()) + 1;
     }
@@ -375,8 +385,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private void pubrec(MqttMessage message) throws IOException {
         Request request = requests.get(Packets.packetId(message));
-        // Some brokers repeat PUBREC on a resumed session. Releasing ahead of the repeated PUBLISH would duplicate the
-        // message.
+        // Some brokers repeat PUBREC on a resumed session, before we have repeated the PUBLISH. A PUBREL in reply would
+        // make that PUBLISH a new message, and so a duplicate.
         if (request == null || request.exchange.released) {
             return;
         }
@@ -384,7 +394,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         if (code >= ReasonCodes.FIRST_ERROR && !(request.resumed && code == ReasonCodes.PACKET_ID_IN_USE)) {
             complete(message);
         } else {
-            // First, because a confirmed message lets the window send more, which must not precede the PUBREL.
+            // This comes before the exchange is marked as released. A confirmed message lets the window send more
+            // messages, and those must not precede the PUBREL.
             confirm(request.end);
             request.exchange.released = true;
             reportIfNoSubscribers(request.exchange, code);
@@ -420,7 +431,8 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
         long accepted = Math.min(nextResponse, written - pendingBytes());
         inTransit = progress.sample(confirmed, accepted, now());
-        // A response to a later packet proves that the broker has the earlier one.
+        // If the broker has answered a later packet, it has the earlier one too, so the missing response is not due to
+        // the transfer.
         transferring = !overtaken && (inTransit || confirmed > confirmedAtLastSample || isConfirmationDeferred());
         boolean awaitsOnlyPing = !unconfirmed.isEmpty() && requests.isEmpty() && !transferring;
         Qos0Confirmer.Method due = confirmer.sample(awaitsOnlyPing);
@@ -433,7 +445,10 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         confirmQos0AtIntervals();
     }
 
-    /** Partial writes are visible only in the outbound buffer; Netty's IdleStateHandler reads it too. */
+    /**
+     * Returns the bytes that the socket has not accepted yet. They are read from the outbound buffer, as Netty's
+     * IdleStateHandler does, to include partial writes.
+     */
     private long pendingBytes() {
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
         return buffer == null ? 0 : ByteMeter.pendingBytes(buffer);

@@ -38,12 +38,15 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the packets of a client, and reads those of a broker. */
+/** Builds the MQTT packets that a client sends, and reads those that a broker sends. */
 public final class Packets {
 
     private Packets() {}
 
-    /** Topic Alias Maximum is not sent, so it is 0 and the broker uses no aliases (MQTT 5.0 section 3.1.2.11.5). */
+    /**
+     * Creates a CONNECT. Topic Alias Maximum is not sent, so it is 0 and the broker uses no aliases (MQTT 5.0 section
+     * 3.1.2.11.5).
+     */
     static MqttMessage connect(ConnectionSettings settings, ProtocolVersion version, Login login) {
         MqttProperties properties = authentication(login.authMethod(), login.token());
         if (!settings.sessionExpiry().isZero()) {
@@ -52,7 +55,8 @@ public final class Packets {
         }
         if (settings.receiving()) {
             properties.add(new IntegerProperty(MqttProperties.RECEIVE_MAXIMUM, settings.receiveMaximum()));
-            // No Maximum Packet Size: the broker would have to discard larger messages silently (MQTT-3.1.2-25).
+            // Maximum Packet Size is not sent by default, because the broker would have to discard larger messages
+            // silently (MQTT-3.1.2-25).
         }
         if (settings.options().has(ConnectionOptions.Feature.ANNOUNCE_PACKET_LIMIT)) {
             properties.add(new IntegerProperty(MqttProperties.MAXIMUM_PACKET_SIZE, (int) settings.maxPacketSize()));
@@ -83,7 +87,7 @@ public final class Packets {
         return connect.build();
     }
 
-    /** Section 4.12.1. */
+    /** Creates the AUTH packet that re-authenticates an open connection (MQTT 5.0 section 4.12.1). */
     static MqttMessage reauthenticate(String method, Secret token) {
         return MqttMessageBuilders.auth()
                 .reasonCode(MqttReasonCodes.Auth.REAUTHENTICATE.byteValue())
@@ -139,8 +143,8 @@ public final class Packets {
     }
 
     /**
-     * Creates a SUBSCRIBE with Retain As Published and No Local, which a shared subscription or queue must not have
-     * (section 3.8.3.1).
+     * Creates a SUBSCRIBE, in MQTT 5 with Retain As Published and No Local. No Local is omitted for a shared
+     * subscription or a broker's queue, which must not have it (section 3.8.3.1).
      */
     static MqttMessage subscribe(int packetId, String filter, int identifier, Qos qos, int retainHandling, boolean v5) {
         MqttQoS level = MqttQoS.valueOf(qos.value());
@@ -169,7 +173,7 @@ public final class Packets {
         return unsubscribe.build();
     }
 
-    /** PUBACK, PUBREC, PUBREL or PUBCOMP, all well. */
+    /** Creates a PUBACK, PUBREC, PUBREL or PUBCOMP that reports success. */
     static MqttMessage reply(MqttMessageType type, int packetId) {
         // Section 3.6.1: the reserved bits of PUBREL are those of QoS 1.
         MqttQoS flags = type == MqttMessageType.PUBREL ? MqttQoS.AT_LEAST_ONCE : MqttQoS.AT_MOST_ONCE;

@@ -10,14 +10,21 @@ final class PingSchedule {
 
     static final int TICKS_PER_KEEP_ALIVE = 10;
 
-    /** Proxies often close an idle connection after the same time as the keep-alive: nginx after 60 s. */
+    /**
+     * The ping comes one tick early, because proxies often close an idle connection after the same time as the
+     * keep-alive. nginx does so after 60 s.
+     */
     private static final int TICKS_PER_PING = TICKS_PER_KEEP_ALIVE - 1;
 
-    /** Leaves more than one period for the response to the first ping. */
+    /**
+     * The connection counts as dead after this many ticks without incoming data. That leaves more than one keep-alive
+     * period for the response to the first ping.
+     */
     private static final int MAX_SILENT_TICKS = 2 * TICKS_PER_KEEP_ALIVE;
 
     /**
-     * Below this, a broker that counts whole seconds leaves too little margin for a ping near the end of the period.
+     * With a shorter keep-alive, the ping comes after half the period. A broker that counts whole seconds would leave
+     * too little margin for a later one.
      */
     private static final Duration SHORT_KEEP_ALIVE = Duration.ofSeconds(4);
 

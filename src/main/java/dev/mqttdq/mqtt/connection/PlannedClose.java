@@ -17,7 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * The steps of {@link MqttConnection#finishExchanges}:
+ * Closes a working connection without losing or duplicating messages. These are the steps of
+ * {@link MqttConnection#finishExchanges}:
  *
  * <ol>
  *   <li>The connection publishes nothing new, and waits for the acknowledgements of its messages in flight.
@@ -31,12 +32,15 @@ import java.util.function.BooleanSupplier;
  */
 final class PlannedClose {
 
-    /** Bounds each wait, because all users of the connection are delayed. The remaining messages are duplicated. */
+    /**
+     * The limit for each step, because all publishers and subscribers of the connection are delayed. Messages that are
+     * still unacknowledged then are duplicated.
+     */
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     private static final Duration POLL = Duration.ofMillis(10);
 
-    /** Ends the wait for a backlog if the traffic alone keeps the broker's window full. */
+    /** The limit for receiving a backlog, because new traffic alone may keep the broker's in-flight window full. */
     private static final Duration MAX_BACKLOG_WAIT = Duration.ofMinutes(5);
 
     private static final Duration BACKLOG_POLL = Duration.ofSeconds(1);
@@ -65,7 +69,7 @@ final class PlannedClose {
         await(() -> connection.window().inflight() == 0, leaving ? this::publishWill : this::finishReceiving);
     }
 
-    /** The server would otherwise keep reporting this site as online. */
+    /** Publishes the will, because the server that is being left would otherwise keep reporting this site as online. */
     private void publishWill() {
         Will will = settings.will();
         AtomicBoolean answered = new AtomicBoolean(will == null);
@@ -83,7 +87,10 @@ final class PlannedClose {
                 atFallback && settings.receiving() ? () -> receiveBacklog(endNanos) : this::finishReceiving);
     }
 
-    /** The backlog has ended when a ping finds room in the broker's window. A resumed session gets a moment to load. */
+    /**
+     * Keeps receiving until the broker's backlog has ended, which is when a ping finds room in the broker's in-flight
+     * window. Each ping is delayed a moment, so that a resumed session has time to load.
+     */
     private void receiveBacklog(long endNanos) {
         AtomicInteger inflight = new AtomicInteger(UNANSWERED);
         var unused = thread.schedule(

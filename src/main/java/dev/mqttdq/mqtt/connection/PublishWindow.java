@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces the broker's limits on everything that one connection publishes: messages and bytes in flight, open QoS 2
- * exchanges and rates. Messages beyond them wait here, bounded by the windows of their senders. Senders are served
- * round-robin, so a backlog cannot starve an alarm. Belongs to the connection's I/O thread.
+ * exchanges and rates. Messages that exceed a limit wait here; each sender bounds the number of its own. Senders are
+ * served round-robin, so a backlog cannot starve an alarm. Belongs to the connection's I/O thread.
  */
 public final class PublishWindow {
 
-    /** One user of the connection. Its messages keep their order. */
+    /** One publisher on the connection. Its messages keep their order. */
     public static final class Sender {
         private final Deque<WaitingPublish> waiting = new ArrayDeque<>();
         private int inflight;
@@ -59,7 +59,7 @@ public final class PublishWindow {
     private int unacknowledged;
     private long unacknowledgedBytes;
     private int qos2;
-    /** Whether the last message sent must stay alone in flight. */
+    /** Whether the last message sent is a suspected poison message, beside which nothing else may be in flight. */
     private boolean exclusive;
 
     // The reasons to wait although the window has room.
@@ -117,7 +117,7 @@ public final class PublishWindow {
         pump();
     }
 
-    /** Discards the sender's waiting messages. Those in flight keep their place until the broker responds. */
+    /** Discards the sender's waiting messages. Those in flight count against the limits until the broker responds. */
     void withdraw(Sender sender) {
         sender.waiting.clear();
         roundRobin.remove(sender);
@@ -186,7 +186,10 @@ public final class PublishWindow {
         }
     }
 
-    /** While its QoS 2 quota is used up, mosquitto acknowledges and drops QoS 1 messages too. */
+    /**
+     * Whether the limits allow this message. The QoS 2 limit applies to QoS 1 messages too, because mosquitto
+     * acknowledges and drops them while its QoS 2 quota is used up.
+     */
     private boolean hasRoom(WaitingPublish next) {
         return next.publish.qos() == Qos.AT_MOST_ONCE
                 || (unacknowledged < receiveMaximum

@@ -8,23 +8,34 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Matches pings to their responses, and chooses what confirms QoS 0 messages at a broker that ignores pings. Positions
- * are those of the outgoing stream. Belongs to the connection's I/O thread.
+ * Chooses the request that confirms QoS 0 messages, and matches pings to their responses. QoS 0 has no acknowledgement,
+ * but a response to a later request proves that the broker has read the messages before it. That request is a ping,
+ * unless the broker ignores pings. Positions are byte offsets in the outgoing stream. Belongs to the connection's I/O
+ * thread.
  */
 final class Qos0Confirmer {
     private static final int MAX_PENDING_PINGS = 1_024;
 
-    /** Well below the default acknowledgement timeout. */
+    /**
+     * After this long without a ping response, UNSUBSCRIBE is tried. That is well below the default acknowledgement
+     * timeout.
+     */
     private static final int PATIENCE_SECONDS = 15;
 
-    /** A busy connection needs no keep-alive pings, so it would never learn that the broker answers them again. */
+    /**
+     * A broker that ignores pings gets one at this interval. A busy connection needs no keep-alive pings, so it would
+     * otherwise never learn that the broker answers them again.
+     */
     private static final int PING_RETRY_SECONDS = 300;
 
     enum Method {
         PING,
-        /** A response has overtaken a ping. Any later ping response may be its late one, and so confirms nothing. */
+        /**
+         * The broker has answered an UNSUBSCRIBE but not the ping before it. A later ping response may belong to that
+         * old ping, and so confirms nothing.
+         */
         UNSUBSCRIBE,
-        /** Earlier connections got no response to either, so messages are published with QoS 1. */
+        /** Earlier connections got no response to a ping or an UNSUBSCRIBE, so messages are published with QoS 1. */
         QOS_1
     }
 
@@ -32,7 +43,10 @@ final class Qos0Confirmer {
     private ConnectionObserver observer = ConnectionObserver.NONE;
     private volatile Method method = Method.PING;
 
-    /** Read once, so that connections which fail in the same outage do not confirm each other. */
+    /**
+     * The observer's count when this connection started. It is read only once, so that several connections that fail in
+     * the same outage raise it by only one.
+     */
     private int unconfirmedConnections;
 
     private int untrackedPings;
@@ -59,7 +73,10 @@ final class Qos0Confirmer {
         return method;
     }
 
-    /** True from a response that has overtaken a ping, or from earlier connections, until the next ping response. */
+    /**
+     * Whether the broker ignores pings, as this connection or earlier ones have found. The next ping response resets
+     * it.
+     */
     boolean ignoresPings() {
         return ignoresPings;
     }
@@ -78,7 +95,7 @@ final class Qos0Confirmer {
         return untrackedPings == 0 && pings.size() < MAX_PENDING_PINGS;
     }
 
-    /** Returns whether its response will be recognized. */
+    /** Records a ping that ends at this position. Returns whether its response will confirm that position. */
     boolean pinged(long position) {
         if (canTrackPing()) {
             return pings.add(position);
@@ -131,7 +148,13 @@ final class Qos0Confirmer {
         return secondsIgnored == PING_RETRY_SECONDS ? Method.PING : null;
     }
 
-    /** @param timedOut whether this side has given up, which a short timeout does before a ping counts as overdue */
+    /**
+     * Records that the connection is closing with unconfirmed messages, and counts that if the broker has never
+     * responded to a request for confirmation.
+     *
+     * @param timedOut whether this client closes it because of a timeout, which may be shorter than the wait after
+     *     which a ping counts as overdue
+     */
     void closedUnconfirmed(boolean timedOut) {
         if (!responded && (overdue || (timedOut && secondsWaiting > 0))) {
             observer.countUnconfirmed(unconfirmedConnections + 1);

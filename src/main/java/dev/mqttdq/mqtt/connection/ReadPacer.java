@@ -13,8 +13,8 @@ final class ReadPacer {
     static final long LONG_PAUSE = Duration.ofMillis(5).toNanos();
 
     /**
-     * A broker sends at most one in-flight window per pause. With this window, the long pause still allows 100,000
-     * messages/s.
+     * The long pause is used only if the broker's in-flight window is at least this large. A broker sends at most one
+     * window per pause, so this still allows 100,000 messages/s.
      */
     static final int LARGE_WINDOW = 500;
 

@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /** What connection attempts have shown about each server's support for MQTT 5. Thread-safe. */
 public final class ServerVersions {
-    /** MQTT 3.1.1 hides rejections, so a passing fault must not cause the fallback. */
+    /**
+     * A server must accept only MQTT 3.1.1 for this long before connections fall back. That version does not report
+     * rejected messages, so a transient fault must not cause the fallback.
+     */
     private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** Connection tests may name any server. */
+    /** Bounds the map, because connection tests may name any server. */
     private static final int MAX_SERVERS = 1_024;
 
     private static final class Server {
@@ -78,7 +81,7 @@ public final class ServerVersions {
         server.unansweredSinceNanos = null;
     }
 
-    /** A CONNECT has got no CONNACK. Returns for how long that has been so. */
+    /** Records that a CONNECT got no CONNACK. Returns for how long the server's CONNECTs have been unanswered. */
     synchronized Duration unanswered(ServerAddress address, long nowNanos) {
         Server server = of(address);
         if (server.unansweredSinceNanos == null) {

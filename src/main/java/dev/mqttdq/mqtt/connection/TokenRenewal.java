@@ -82,7 +82,8 @@ final class TokenRenewal extends ChannelInboundHandlerAdapter {
         try {
             return Login.token(file);
         } catch (IOException e) {
-            // It may be in the middle of a replacement. The next connection attempt reports a lasting failure.
+            // The file may be in the middle of a replacement. If the failure lasts, the next connection attempt reports
+            // it.
             log.debug("Cannot read the token for {}; keeping the current one", broker.displayName(), e);
             return null;
         }
@@ -129,7 +130,10 @@ final class TokenRenewal extends ChannelInboundHandlerAdapter {
         offered = null;
     }
 
-    /** A connection that ends during a re-authentication says nothing about the messages in flight. */
+    /**
+     * Attributes a failure during a re-authentication to the token, so that the messages in flight are not blamed for
+     * it.
+     */
     RemoteException explain(RemoteException reason) {
         return offered == null ? reason : reason.duringReauthentication();
     }

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outgoing topic aliases of one connection. Once all are taken, a topic gets the least recently used one only if it
- * repeats and is twice as frequent as that alias's topic: with more topics than aliases, plain LRU would evict each one
- * just before it is needed.
+ * The outgoing topic aliases of one connection. Once all are in use, a topic takes over the least recently used alias
+ * only if it repeats and is twice as frequent as that alias's topic. With more topics than aliases, plain LRU would
+ * evict each one just before it is needed.
  *
  * <p>Only an acknowledgement proves that the broker has read an alias. A broker over its quota may drop a QoS 0 message
  * first, and the alias would keep its previous topic. So QoS 0 messages use established aliases, and define none.
@@ -23,7 +23,7 @@ final class TopicAliases {
     /** Use counts are halved this often, so that topics that have fallen out of use lose their aliases. */
     private static final int HALF_LIFE_MESSAGES = 2_048;
 
-    /** The property, and one more byte in each of two length fields. */
+    /** The most bytes that an alias adds to a packet: the property, and one more byte in each of two length fields. */
     private static final int MAX_OVERHEAD = 5;
 
     static final class Alias {

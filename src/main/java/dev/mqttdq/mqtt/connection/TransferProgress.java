@@ -32,7 +32,7 @@ final class TransferProgress {
         if (confirmedNow > confirmed || acceptedNow > accepted) {
             confirmed = confirmedNow;
             accepted = acceptedNow;
-            // Whole seconds: small packets get no allowance.
+            // The division rounds down to whole seconds, so small packets get no extra time.
             deadline = nowNanos + TimeUnit.SECONDS.toNanos((accepted - confirmed) / minBytesPerSecond);
         }
         return nowNanos - deadline < 0;

@@ -15,10 +15,16 @@ import java.time.Duration;
  */
 final class VersionNegotiation {
 
-    /** Consecutive, because a load balancer with a dead node can fail every second connection. */
+    /**
+     * MQTT 5 must fail this many times in a row, because a load balancer with a dead node can fail every second
+     * connection.
+     */
     static final int V5_RETRIES = 3;
 
-    /** A cut link also leaves a CONNECT unanswered, so a shorter fault is no reason to suspect the version. */
+    /**
+     * The error suggests an older MQTT version only after CONNECTs have been unanswered for this long, because a
+     * network outage has the same symptom.
+     */
     private static final Duration SUSPECT_VERSION_AFTER = Duration.ofMinutes(15);
 
     private enum Step {
@@ -47,7 +53,8 @@ final class VersionNegotiation {
         if (!settings.options().has(ConnectionOptions.Feature.VERSION_FALLBACK)) {
             step = Step.FIXED;
         } else {
-            // Silence takes the whole connect timeout, so the negotiation continues in a later attempt.
+            // An ignored MQTT 5 CONNECT uses up the whole connect timeout, so the next attempt continues with the
+            // probe.
             step = known.begin(server) ? Step.PROBE_V4 : Step.TRY_V5;
         }
     }
@@ -57,12 +64,12 @@ final class VersionNegotiation {
         return step == Step.PROBE_V4 || step == Step.USE_V4 ? ProtocolVersion.V4 : configured;
     }
 
-    /** Whether silence may be the server's response to MQTT 5. */
+    /** Whether a missing CONNACK may mean that the server does not support MQTT 5. */
     boolean mayBeIgnored() {
         return step != Step.FIXED && version() == ProtocolVersion.V5 && !known.hasAcceptedV5(server);
     }
 
-    /** Whether the broker has just accepted MQTT 3.1.1, so that silence counts against MQTT 5. */
+    /** Whether the broker has just accepted MQTT 3.1.1, so that a missing CONNACK suggests that it lacks MQTT 5. */
     boolean isRetrying() {
         return step == Step.RETRY_V5;
     }

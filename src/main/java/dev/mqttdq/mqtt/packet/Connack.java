@@ -42,11 +42,12 @@ public record Connack(
     }
 
     /**
-     * Before MQTT 5 a broker cannot announce a limit. Mosquitto allows 20, and acknowledges and drops further messages.
+     * The limit on open QoS 2 exchanges before MQTT 5, in which a broker cannot announce one. Mosquitto allows 20; it
+     * acknowledges further messages and drops them.
      */
     private static final int MAX_OPEN_QOS2_BEFORE_V5 = 20;
 
-    /** No limit but those of MQTT itself, as with every broker of MQTT 3.1 and 3.1.1. */
+    /** The limits of MQTT itself, which apply where a broker announces none. */
     public static final Connack UNLIMITED =
             new Connack(false, 65_535, 268_435_455L + 5, Qos.EXACTLY_ONCE, true, Features.ALL);
 

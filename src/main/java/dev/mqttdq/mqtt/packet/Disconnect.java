@@ -4,13 +4,13 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts of an accepted connection's end, without any guess at the cause.
+ * The observed facts about the end of an accepted connection, without any guess at the cause.
  *
  * @param code of the broker's DISCONNECT; 0 for none
  * @param connectTime the time from the start of the attempt to its CONNACK
  * @param idle the time since the last packet in either direction
- * @param ownPublishes the messages in flight of the user that receives this report
- * @param foreignPublishes those of the other users of a shared connection
+ * @param ownPublishes the messages in flight of the publisher that receives this report
+ * @param foreignPublishes the messages in flight of the other publishers on a shared connection
  * @param subscribing the filter of the oldest unanswered SUBSCRIBE; null for none
  */
 public record Disconnect(
@@ -24,12 +24,12 @@ public record Disconnect(
         int foreignPublishes,
         @Nullable String subscribing) {
     /**
-     * A request is suspected of closing connections once it was unanswered at so many closes. A bad link explains
-     * fewer.
+     * A PUBLISH or SUBSCRIBE is suspected of making the broker close the connection once it was unanswered at this many
+     * closes. Fewer closes can be explained by a bad link.
      */
     public static final int CLOSES_FOR_SUSPICION = 5;
 
-    /** The peer may be the broker or anything in front of it. */
+    /** Which side closed the connection. The peer may be the broker or anything in front of it. */
     public enum Closer {
         /** The peer closed it with a TCP FIN or a DISCONNECT. */
         PEER,
@@ -38,7 +38,9 @@ public record Disconnect(
         THIS_SIDE
     }
 
-    /** Returns the facts as seen by a user of a shared connection that had this many of the messages in flight. */
+    /**
+     * Returns the facts as seen by one publisher on a shared connection, which had this many of the messages in flight.
+     */
     public Disconnect withOwnPublishes(int own) {
         return new Disconnect(clientId, closer, code, connectTime, lifetime, idle, own, publishes() - own, subscribing);
     }
@@ -51,12 +53,15 @@ public record Disconnect(
         return publishes() == 0 && subscribing == null;
     }
 
-    /** Whether one message of this user was the only request in flight. */
+    /** Whether one message of this publisher was the only request in flight. */
     public boolean hadOneOwnPublish() {
         return ownPublishes == 1 && foreignPublishes == 0 && subscribing == null;
     }
 
-    /** Whether the peer closed it without a reason, or for another connection. */
+    /**
+     * Whether another connection may have displaced this one: the peer closed it without a reason code, or with
+     * "session taken over".
+     */
     public boolean mayBeTakeover() {
         return closer != Closer.THIS_SIDE && (code == 0 || code == ReasonCodes.SESSION_TAKEN_OVER);
     }

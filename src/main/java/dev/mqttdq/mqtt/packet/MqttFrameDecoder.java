@@ -18,8 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes only complete, bounded packets to Netty's decoder, starting with CONNACK. That decoder trusts the lengths
- * inside a packet, so the handler after it must check that it produced {@link #passed} packets.
+ * Passes only complete packets of a bounded size to Netty's decoder, and requires the first to be a CONNACK. That
+ * decoder trusts the lengths inside a packet, so the handler after it must check that it has produced exactly
+ * {@link #passed} packets.
  *
  * <p>A PUBLISH that is too large or undecodable is skipped and emitted as an {@link InboundPublish} without content. It
  * has to be acknowledged: otherwise the broker would redeliver it for ever, ahead of all other messages.
@@ -50,7 +51,7 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
     private final Memory memory;
 
     private long passed;
-    /** Bytes of a message that are still to be read past. */
+    /** The bytes of a skipped message that have yet to arrive and be discarded. */
     private long unwanted;
 
     /** Whether the first incomplete packet has asked for memory. */
@@ -67,7 +68,7 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
         this.largestMessage = largestMessage;
     }
 
-    /** Packets that were let through so far. */
+    /** Returns the number of packets passed on so far. */
     public long passed() {
         return passed;
     }
@@ -144,14 +145,17 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
         if (memoryRequested && large == null) {
-            // Netty would read on until a packet is complete, even while reading is paused.
+            // The superclass would keep reading until a packet is complete, even while reading is paused.
             ctx.fireChannelReadComplete();
         } else {
             super.channelReadComplete(ctx);
         }
     }
 
-    /** A 3.1.1 broker responds to an MQTT 5 CONNECT without the properties that Netty's decoder would wait for. */
+    /**
+     * Decodes the CONNACK with which a 3.1.1 broker responds to an MQTT 5 CONNECT. It lacks the properties, for which
+     * Netty's decoder would wait.
+     */
     private void legacyConnack(ByteBuf in, List<Object> out) {
         byte code = in.skipBytes(LEGACY_CONNACK_BYTES - 1).readByte();
         passed++;
@@ -177,7 +181,10 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
         return length > in.writerIndex() - begin ? null : PublishValidator.check(in.slice(begin, length), v5);
     }
 
-    /** How long the packet is that begins there (MQTT 5.0 section 2.1), if that has come already. */
+    /**
+     * Returns the total length of the packet that begins at this index (MQTT 5.0 section 2.1), or {@link #INCOMPLETE}
+     * if its fixed header has not fully arrived.
+     */
     private int length(ByteBuf in, int begin) {
         int lengthBytes = VariableByteInteger.size(in, begin + 1);
         if (lengthBytes == VariableByteInteger.INCOMPLETE) {
@@ -195,7 +202,10 @@ public final class MqttFrameDecoder extends ByteToMessageDecoder {
         return 1 + lengthBytes + remaining;
     }
 
-    /** Takes topic and identifier as soon as they are there (MQTT 5.0 section 3.3.2). */
+    /**
+     * Emits a skipped PUBLISH as soon as its topic and packet ID have arrived (MQTT 5.0 section 3.3.2). The rest of the
+     * packet is discarded.
+     */
     private void skip(ByteBuf in, int length, Defect defect, List<Object> out) {
         int begin = in.readerIndex();
         int topic = begin + 1 + VariableByteInteger.size(in, begin + 1);

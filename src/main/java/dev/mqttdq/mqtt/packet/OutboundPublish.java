@@ -5,7 +5,7 @@ import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.UserProperty;
 import org.jspecify.annotations.Nullable;
 
-/** A PUBLISH to the broker, as it is to stand on the wire; brokers before MQTT 5 do not get the properties. */
+/** A PUBLISH exactly as it is sent to the broker. The properties are omitted before MQTT 5. */
 public record OutboundPublish(String topic, byte[] payload, Qos qos, boolean retain, MessageProperties properties) {
 
     private static final int LENGTH_PREFIX = 2;
@@ -45,7 +45,7 @@ public record OutboundPublish(String topic, byte[] payload, Qos qos, boolean ret
         return LENGTH_PREFIX + (long) utf8Length(value);
     }
 
-    /** Bytes of a text in UTF-8, without making them. */
+    /** Returns the length of a text in UTF-8, without encoding it. */
     public static int utf8Length(String text) {
         int length = text.length();
         for (int i = 0; i < text.length(); i++) {
@@ -53,14 +53,14 @@ public record OutboundPublish(String topic, byte[] payload, Qos qos, boolean ret
             if (each >= 0x800 && !Character.isSurrogate(each)) {
                 length += 2;
             } else if (each >= 0x80) {
-                // Each half of a surrogate pair is two of its four bytes.
+                // This includes surrogates: each half of a pair accounts for two of the pair's four bytes.
                 length++;
             }
         }
         return length;
     }
 
-    /** Section 1.5.5: seven bits to a byte. */
+    /** Returns the size of a Variable Byte Integer, which stores seven bits in each byte (section 1.5.5). */
     private static int variableInteger(long value) {
         int bytes = 1;
         for (long rest = value >> 7; rest > 0; rest >>= 7) {

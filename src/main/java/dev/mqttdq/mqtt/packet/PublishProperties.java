@@ -9,7 +9,7 @@ import io.netty.handler.codec.mqtt.MqttProperties.StringProperty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The properties of a PUBLISH (MQTT 5.0 section 3.3.2.3) to and from the codec. */
+/** Converts the properties of a PUBLISH (MQTT 5.0 section 3.3.2.3) to and from those of Netty's codec. */
 public final class PublishProperties {
 
     private PublishProperties() {}

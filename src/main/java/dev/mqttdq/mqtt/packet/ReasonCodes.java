@@ -3,7 +3,10 @@ package dev.mqttdq.mqtt.packet;
 import java.util.Map;
 import java.util.Set;
 
-/** Reason codes of MQTT 5.0 (section 2.4) and return codes of MQTT 3.1.1 (section 3.2.2.3) in words. */
+/**
+ * Classifies and describes the reason codes of MQTT 5.0 (section 2.4) and the return codes of MQTT 3.1.1 (section
+ * 3.2.2.3).
+ */
 public final class ReasonCodes {
 
     public static final int NO_MATCHING_SUBSCRIBERS = 0x10;
@@ -81,7 +84,7 @@ public final class ReasonCodes {
         return code == 0x96 || code == 0x97 || code == 0x9f;
     }
 
-    /** Whether a DISCONNECT with this code may be about a message that was sent. */
+    /** Whether a message that was sent may have caused a DISCONNECT with this code. */
     static boolean mayMeanAMessage(int code) {
         return !OF_THE_BROKER.contains(code);
     }

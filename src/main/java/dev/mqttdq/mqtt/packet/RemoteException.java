@@ -80,7 +80,10 @@ public class RemoteException extends RuntimeException {
                         Reason.REASON_CODE, code, "refused with " + ReasonCodes.describe(code), Kind.OTHER);
     }
 
-    /** The broker has accepted a message and delivered it to nobody, which the sender treats as a rejection. */
+    /**
+     * Creates the failure of a message that the broker has accepted but delivered to no subscriber, for a sender that
+     * treats this as a rejection.
+     */
     public static RemoteException noSubscribers() {
         return new RemoteException(
                 Reason.REASON_CODE, ReasonCodes.NO_MATCHING_SUBSCRIBERS, "received by no subscriber", Kind.OTHER);
@@ -113,7 +116,7 @@ public class RemoteException extends RuntimeException {
         return isBan() || kind == Kind.POSSIBLY_BANNED;
     }
 
-    /** This refusal of the credentials, if a ban is its more likely cause. */
+    /** Returns a copy of this refusal of the credentials that names a ban as the probable cause. */
     public RemoteException asPossibleBan() {
         return new RemoteException(
                 reason, code, getMessage() + ", possibly a ban after frequent connects", Kind.POSSIBLY_BANNED);
@@ -129,7 +132,8 @@ public class RemoteException extends RuntimeException {
     }
 
     public static RemoteException connectionLost(Throwable cause) {
-        // FIN and RST; a broken link is an IOException of another kind.
+        // An EOFException means a TCP FIN, and a SocketException a TCP reset. A broken link causes another kind of
+        // IOException.
         Kind kind = Kind.OTHER;
         if (cause instanceof EOFException) {
             kind = Kind.CLOSED;
@@ -147,7 +151,10 @@ public class RemoteException extends RuntimeException {
                 Kind.KEEP_ALIVE);
     }
 
-    /** The cause is not attached, because it may reveal a host name that comes from an environment variable. */
+    /**
+     * Creates the failure of a connection attempt. The cause is not attached, because it may reveal a host name that
+     * comes from an environment variable.
+     */
     public static RemoteException connectFailed(BrokerSettings broker, Throwable cause) {
         String proxy = cause instanceof ProxyConnectException ? "the proxy refused the tunnel: " : "";
         Kind kind = Kind.OTHER;
@@ -165,7 +172,10 @@ public class RemoteException extends RuntimeException {
                 kind);
     }
 
-    /** The operating system's errors, such as "Connection refused", name no address. */
+    /**
+     * Returns a suffix that names the address, for the operating system's errors, such as "Connection refused", which
+     * name none.
+     */
     private static String location(BrokerSettings broker, Throwable cause) {
         boolean namesAddress = cause instanceof ProxyConnectException || cause instanceof ConnectTimeoutException;
         if (namesAddress || !(cause instanceof ConnectException || cause instanceof NoRouteToHostException)) {
@@ -190,7 +200,10 @@ public class RemoteException extends RuntimeException {
         return failure;
     }
 
-    /** This close in place of a CONNACK. The broker may have received the CONNECT. */
+    /**
+     * Returns a copy of this failure that says that the peer closed the connection instead of sending a CONNACK. The
+     * broker may have received the CONNECT.
+     */
     public RemoteException asClosedConnect() {
         return new RemoteException(reason, code, String.valueOf(getMessage()), Kind.CLOSED_CONNECT);
     }
@@ -205,8 +218,9 @@ public class RemoteException extends RuntimeException {
     }
 
     /**
-     * Whether the broker has objected, so that a quick retry would only cost another handshake. Without TLS, a close in
-     * place of the CONNACK is cheap, and is how a proxy reports an outage.
+     * Whether the broker itself has refused the connection, so that a quick retry would only cost another handshake. A
+     * close instead of a CONNACK counts only with TLS. Without TLS the retry is cheap, and such a close is how a proxy
+     * reports an outage.
      */
     public boolean isRefusal(BrokerSettings broker) {
         boolean byTls = kind == Kind.TLS_FAILED
@@ -220,7 +234,10 @@ public class RemoteException extends RuntimeException {
         return kind == Kind.NOT_LISTENING;
     }
 
-    /** This service replaces a working connection; that says nothing about the broker or a message. */
+    /**
+     * Creates the reason for a reconnect that this service has chosen although the connection works. It implies no
+     * fault of the broker or of a message.
+     */
     public static RemoteException ownReconnect(String why) {
         return new RemoteException(Reason.OTHER, 0, "reconnecting " + why, Kind.OWN_RECONNECT);
     }
@@ -238,14 +255,17 @@ public class RemoteException extends RuntimeException {
                 interrupted ? Kind.INTERRUPTED_SESSION_CHECK : Kind.SESSION_CHECK);
     }
 
-    /** This failure of an attempt whose CONNECT was sent but got no CONNACK. */
+    /** Returns a copy of this failure that records that the attempt's CONNECT was sent but got no CONNACK. */
     public RemoteException afterUnansweredConnect() {
         return isClosedConnect()
                 ? this
                 : new RemoteException(reason, code, String.valueOf(getMessage()), Kind.UNANSWERED_CONNECT);
     }
 
-    /** This failure while a new token awaited its response, which says nothing about the messages in flight. */
+    /**
+     * Returns a copy of this failure for a connection that ended while a new token awaited the broker's response. The
+     * messages in flight are not blamed for it.
+     */
     public RemoteException duringReauthentication() {
         return new RemoteException(
                 reason,
@@ -284,14 +304,16 @@ public class RemoteException extends RuntimeException {
         return code;
     }
 
-    /** This failure as the end of an accepted connection. */
+    /** Returns a copy of this failure with the facts about the end of an accepted connection. */
     public RemoteException with(Disconnect facts) {
         String filter = facts.subscribing();
         String suffix = disconnect == null && filter != null ? " while subscribing to " + Printable.of(filter) : "";
         return new RemoteException(reason, code, getMessage() + suffix, kind, facts);
     }
 
-    /** Null unless an accepted connection has failed by itself. */
+    /**
+     * Returns the facts about the close; null unless an accepted connection has failed. A planned reconnect has none.
+     */
     public @Nullable Disconnect disconnect() {
         return disconnect;
     }

@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One user's handle on a {@link SharedConnection}. Like any {@link MqttConnection}, it is over when that connection
- * closes.
+ * The handle of one <i>user</i>, which is a publisher or a subscriber, on a {@link SharedConnection}. Like any
+ * {@link MqttConnection}, it cannot be used again after that connection has closed.
  */
 abstract class ConnectionUser implements MqttConnection {
 

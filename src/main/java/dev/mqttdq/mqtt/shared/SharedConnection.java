@@ -21,26 +21,29 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets several users share one {@link BrokerConnection} at a time, for brokers that count connections or bind a client
- * ID to a device. The first user opens it and the last one closes it. When it ends, every user is notified and joins
- * again after its own back-off.
+ * Lets several publishers and subscribers (<i>users</i>) share one {@link BrokerConnection} at a time, for brokers that
+ * count connections or bind a client ID to a device. The first user opens it and the last one closes it. When it ends,
+ * every user is notified and joins again after its own back-off.
  *
  * <p>Limits and deadlines belong to the connection, inbound flow control to its {@link SharedSession}, and the will to
  * this class. Belongs to one I/O thread.
  */
 public final class SharedConnection {
 
-    /** Status messages that are only being reconfigured register their will again within this time. */
+    /**
+     * The removal of the will is delayed this long. If the status messages are only being reconfigured, they set their
+     * will again within this time, which saves a reconnect.
+     */
     private static final long WILL_REMOVAL_SECONDS = 5;
 
     private final BrokerConnection.Services services;
     private final EventLoop thread;
     private final Set<ConnectionUser> users = new LinkedHashSet<>();
 
-    /** The members that know that the broker has started a new session; null if it has not. */
+    /** The IDs of the subscribers that have been told that the broker has started a new session; null if it has not. */
     private @Nullable Set<String> informed;
 
-    /** The members that know of the last unanswered CONNECT; null if there was none. */
+    /** The IDs of the subscribers that have been told of the last unanswered CONNECT; null if there was none. */
     private @Nullable Set<String> warned;
 
     private @Nullable Will will;
@@ -56,7 +59,7 @@ public final class SharedConnection {
         thread.execute(task);
     }
 
-    /** The same, but immediately for a caller on that thread. */
+    /** Like {@link #execute}, but runs the task immediately if the caller is on that thread. */
     void executeNow(Runnable task) {
         if (thread.inEventLoop()) {
             task.run();
@@ -65,7 +68,7 @@ public final class SharedConnection {
         }
     }
 
-    /** Whether it is connected with broker settings that also serve these. Thread-safe. */
+    /** Whether the connection is open, with broker settings that are compatible with the given ones. Thread-safe. */
     public boolean isConnectedLike(ConnectionSettings settings) {
         Attempt current = attempt;
         return current != null && current.connack != null && current.settings.serves(settings.broker());
@@ -139,7 +142,8 @@ public final class SharedConnection {
         if (users.isEmpty() && last != null) {
             last.discard().disconnect();
         } else if (last != null && last.finishingFor.containsKey(user)) {
-            // Nobody else would replace the finished connection.
+            // This user began a planned reconnect, so the connection carries no more messages. No other user would
+            // replace it.
             reconnect(last.finishingFor.get(user));
         }
     }
@@ -153,7 +157,10 @@ public final class SharedConnection {
         return current.connection.finishExchanges(why);
     }
 
-    /** A user that was connected has found the connection broken, which it then is for all. */
+    /**
+     * Handles a user that considers the connection broken. An established connection is then closed for all users;
+     * during an attempt, the user only leaves.
+     */
     void abort(ConnectionUser user) {
         Attempt current = attempt;
         if (current == null || current.connack == null || !users.remove(user)) {
@@ -167,7 +174,10 @@ public final class SharedConnection {
                 "connection lost: the broker did not respond in time, or the connection failed"));
     }
 
-    /** Returns false once for each member after the broker has started a new session. */
+    /**
+     * Returns whether the subscriber's session was resumed. That is false once for each subscriber after the broker has
+     * started a new session.
+     */
     boolean resumeSession(String member) {
         return informed == null || !informed.add(member);
     }

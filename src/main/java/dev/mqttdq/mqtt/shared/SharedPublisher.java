@@ -37,7 +37,7 @@ public final class SharedPublisher extends ConnectionUser implements PublishingC
     @Override
     void connected(BrokerConnection accepted, SharedSession session, Connack connack) {
         connection = accepted;
-        // The session is not this publisher's own, so it has nothing to resume there.
+        // The session is not this publisher's own, so it has no exchanges to resume there.
         Connack limits = connack.withoutSession();
         // A persistent session may still hold packet IDs, and the broker would discard a new QoS 2 message that reuses
         // one.

@@ -22,9 +22,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The inbound side of one shared connection: routes messages to the subscribers, and acknowledges each, in order, once
- * all its receivers have. Messages are dispatched only while every member of the broker session is present and has
- * room, because one that is restarting must not lose its messages to the others.
+ * The inbound side of one shared connection. It routes each message to its subscribers, and acknowledges the messages
+ * in order, each when all its receivers have acknowledged it. Messages are dispatched only while every
+ * {@link SessionMember} of the broker session is connected and has room in its receive budget, because a member that is
+ * restarting must not lose its messages to the others.
  *
  * <p>Until then they are held, and beyond {@link #MAX_HELD_BYTES} reading stops. That also stops the responses that
  * publishers need, and with a full disk they are the only way to free space. So after {@link #STALL_SECONDS}, reading
@@ -85,7 +86,7 @@ final class SharedSession implements MessageListener {
         budget = new ReceiveBudget(() -> MAX_HELD_BYTES);
     }
 
-    /** Stops the connection's reading while it is full. */
+    /** Returns the budget of the held messages. The connection stops reading while it is full. */
     ReceiveBudget budget() {
         return budget;
     }
@@ -181,8 +182,8 @@ final class SharedSession implements MessageListener {
     }
 
     /**
-     * Waits until all members are present, because the broker has one subscription for a filter that has moved between
-     * two.
+     * Unsubscribes from the filters that no other member uses. It waits until all members are connected, because a
+     * filter may have moved from one member to another, and the broker has only one subscription for both.
      */
     void unsubscribe(SharedSubscriber subscriber, List<String> filters, Consumer<@Nullable RemoteException> result) {
         deferred.add(new Unsubscribe(subscriber, filters, result));
@@ -323,7 +324,7 @@ final class SharedSession implements MessageListener {
         return members;
     }
 
-    /** Whether the broker can be assumed to have nothing that is waiting for a subscriber. Thread-safe. */
+    /** Whether the broker can be assumed to have no more queued messages for any subscriber. Thread-safe. */
     boolean isCaughtUp() {
         return caughtUp;
     }

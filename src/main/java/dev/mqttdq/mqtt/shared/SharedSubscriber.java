@@ -46,7 +46,10 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
         this.messages = messages;
     }
 
-    /** A publisher may have begun the attempt, without knowing of the stored session. */
+    /**
+     * Also tells the connection to expect a stored session, because a publisher may have begun the attempt without
+     * knowing of it.
+     */
     @Override
     public void connect() {
         super.connect();
@@ -60,7 +63,10 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
         return shared.awaitsSession();
     }
 
-    /** Ending a session needs a clean start, and keeping one needs an expiry. */
+    /**
+     * The session expiry must match too: a subscriber that ends its session needs a clean start, and one that keeps it
+     * needs an expiry.
+     */
     @Override
     boolean accepts(ConnectionSettings open) {
         return super.accepts(open) && open.sessionExpiry().equals(settings.sessionExpiry());
@@ -135,7 +141,7 @@ public final class SharedSubscriber extends ConnectionUser implements Subscribin
         whileConnected(current -> task.run());
     }
 
-    /** A subscriber that is stopping leaves the remaining messages to its successor. */
+    /** A subscriber that is stopping counts as caught up, because it leaves the remaining messages to its successor. */
     @Override
     public boolean isCaughtUp() {
         Attachment current = attachment;

@@ -9,12 +9,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the bytes of one socket in both directions. It sits below TLS, and counts outgoing bytes only once the socket
- * has accepted them: a large message that a disconnect interrupts counts only in part.
+ * Counts the bytes of one socket in both directions. It sits between the socket and TLS, and counts outgoing bytes only
+ * once the socket has accepted them: a large message that a disconnect interrupts counts only in part.
  */
 public final class ByteMeter extends ChannelDuplexHandler {
 
-    /** Netty reports no partial write, so the count is sampled while one is pending. */
+    /** While a write is pending, the socket's outbound buffer is sampled at this interval, to count partial writes. */
     private static final long SAMPLE_MILLIS = 100;
 
     /** Netty adds this to the pending byte count for each queued write. */

@@ -24,7 +24,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 
-/** Puts a failure into words for an operator. */
+/** Describes connection failures for an operator. */
 public final class Causes {
 
     /** The description of an HTTP response in place of TLS or MQTT. */
@@ -68,7 +68,7 @@ public final class Causes {
             // Netty's message is a hex dump of the response.
             return String.valueOf(message).contains(": " + HTTP_IN_HEX) ? HTTP_RESPONSE : NOT_TLS;
         }
-        // The same from an SSLSocket, which does not reveal the response.
+        // An SSLSocket reports a response that is not TLS in this way, without revealing the response.
         if (cause instanceof SSLException && "Unsupported or unrecognized SSL message".equals(message)) {
             return NOT_TLS;
         }
@@ -106,13 +106,19 @@ public final class Causes {
         return message.isBlank() ? failure.getClass().getSimpleName() : message;
     }
 
-    /** A login page, a redirect to one, or 511 Network Authentication Required. */
+    /**
+     * Whether the response looks like that of a captive portal: a login page, a redirect to one, or 511 Network
+     * Authentication Required.
+     */
     private static boolean isPortal(@Nullable HttpResponse response) {
         int code = response == null ? 0 : response.status().code();
         return code == 200 || code / 100 == 3 || code == 511;
     }
 
-    /** Names only the day, so that the text stays the same from one attempt to the next. */
+    /**
+     * Describes a certificate that is expired or not yet valid. It gives the system date without the time, so that the
+     * text stays the same from one attempt to the next.
+     */
     private static String outsideValidity(String relation, @Nullable String message, String advice) {
         return "the certificate %s %s, and the system date is %s (UTC); %s"
                 .formatted(

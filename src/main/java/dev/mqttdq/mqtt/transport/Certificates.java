@@ -63,14 +63,17 @@ public final class Certificates implements RuntimeWarnings {
         return expiries;
     }
 
-    /** What needs attention at this site, without file names. A broker's certificate is not the site's. */
+    /**
+     * Returns the certificate problem that needs attention at this site, without file names. The expiry of a broker's
+     * own certificate is left out, because this site cannot renew it.
+     */
     public Optional<String> problem() {
         return Optional.ofNullable(problem);
     }
 
     /**
-     * Returns the earliest expiry of this site's own certificates. That of a common broker would be the same at all
-     * sites, and hide later dates.
+     * Returns the earliest expiry of this site's own certificates. A broker's certificate is left out: its date would
+     * be the same at all sites, and would hide their later dates.
      */
     public Optional<Instant> earliest() {
         return expiries.stream()

@@ -41,8 +41,9 @@ final class ClientTls {
     }
 
     /**
-     * Java verifies no name with an underscore, as in Docker Compose, unless {@code ssl.sni} gives it another. Our own
-     * check follows the handshake, which is too late for a WebSocket request with a token in its path.
+     * Whether this class must verify the host name itself. Java cannot verify a name with an underscore, as in Docker
+     * Compose, unless {@code ssl.sni} gives it another name. WebSocket is excluded: our check follows the handshake,
+     * which is too late for a request that may have a token in its path.
      */
     private static boolean needsOwnNameCheck(BrokerSettings broker) {
         return broker.broker().host().matches("[^:]*_[^:]*")
@@ -50,7 +51,7 @@ final class ClientTls {
                 && (broker.ssl().sni() == null || broker.ssl().sniDisabled());
     }
 
-    /** A name without a dot, as in a cluster. Java sends SNI by itself only for names with a dot. */
+    /** Whether the host name has no dot, as within a cluster. Java sends SNI by itself only for names with a dot. */
     private static boolean isPlainName(String host) {
         return host.matches("[A-Za-z0-9-]+");
     }

@@ -12,8 +12,8 @@ import javax.security.auth.x500.X500Principal;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
- * Leaves every decision to another trust manager. If that finds no path from a server to a trusted CA, this one adds
- * the missing issuer and the remedy to the error, because Java's names no certificate.
+ * Delegates every decision to another trust manager. If that finds no path from a server to a trusted CA, this one adds
+ * the missing issuer and the remedy to the error, because Java's own error names no certificate.
  */
 final class IssuerNamingTrustManager extends X509ExtendedTrustManager {
 
@@ -40,7 +40,10 @@ final class IssuerNamingTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    /** A server may send its certificates in any order, and its root without the intermediate. */
+    /**
+     * Names the issuer at the top of the chain, and the remedy. It follows the issuers from the server's certificate,
+     * because a server may send its certificates in any order, and may send its root without the intermediate.
+     */
     private static String describe(X509Certificate[] chain) {
         X509Certificate top = chain[0];
         for (int step = 1; step < chain.length; step++) {

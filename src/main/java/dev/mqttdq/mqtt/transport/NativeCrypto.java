@@ -108,13 +108,19 @@ public final class NativeCrypto {
         return provider;
     }
 
-    /** Updates of older releases do so too, once they have the hybrid key exchange of JEP 527. */
+    /**
+     * Whether the JDK's TLS asks a key agreement for a secret of the type "Generic". Releases after Java 25 do, and so
+     * do updates of older releases that have the hybrid key exchange of JEP 527.
+     */
     private static boolean tlsUsesGenericSecrets() {
         return Runtime.version().feature() > 25
                 || Class.forName(Object.class.getModule(), "sun.security.ssl.HybridProvider") != null;
     }
 
-    /** Performs the key agreement of a TLS 1.3 handshake, in which Java would not try another provider. */
+    /**
+     * Tests the key agreement of a TLS 1.3 handshake with this provider. If it failed in a real handshake, Java would
+     * not try another provider.
+     */
     static void requireGenericSecrets(Provider provider) throws GeneralSecurityException {
         KeyPair keys = KeyPairGenerator.getInstance("EC", provider).generateKeyPair();
         KeyAgreement agreement = KeyAgreement.getInstance("ECDH", provider);

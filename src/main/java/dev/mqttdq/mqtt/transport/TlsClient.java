@@ -32,7 +32,8 @@ import org.springframework.boot.ssl.SslOptions;
  * Secures connections with one set of certificates, and resumes their TLS sessions. Thread-safe.
  *
  * <p>Java caches one session per host and port, and uses a TLS 1.3 ticket once, so only one of several connections
- * would resume. An engine's port is only that cache key, so each client ID gets a slot number in its place.
+ * would resume. An {@code SSLEngine} uses its port only as that cache key, so each client ID passes a number of its
+ * own, its <i>slot</i>, as the port.
  */
 public final class TlsClient {
 
@@ -125,8 +126,9 @@ public final class TlsClient {
     }
 
     /**
-     * Offers a session only once unless {@link #keepSession} is called, so that a server that cannot resume gets a full
-     * handshake.
+     * The TLS handler of one connection. It removes the cached session's slot when it connects, and only
+     * {@link #keepSession} restores it. So after a server has failed to resume a session, the next attempt performs a
+     * full handshake.
      */
     public final class Handler extends SslHandler {
 

@@ -36,14 +36,16 @@ public final class TlsClients {
 
     private static final Logger log = LoggerFactory.getLogger(TlsClients.class);
 
-    /** Bounds what former configurations and connection tests leave behind. */
+    /**
+     * The caches are cleared above this size, because earlier configurations and connection tests leave entries behind.
+     */
     private static final int MAX_CLIENTS = 256;
 
     private final Map<Key, CachedClient> clients = new ConcurrentHashMap<>();
 
     private final SslBundles bundles;
 
-    /** Why the current files are not in use. */
+    /** For each broker whose current files are unusable, the reason. */
     private final Map<Key, String> rejected = new ConcurrentHashMap<>();
 
     private final Map<Key, List<String>> skipped = new ConcurrentHashMap<>();
@@ -85,7 +87,10 @@ public final class TlsClients {
         }
     }
 
-    /** Whether the current files are good enough to close a working connection for them. May wait for the broker. */
+    /**
+     * Whether the renewed files are usable, so that a working connection may be closed to apply them. It may block for
+     * a trial handshake with the broker.
+     */
     public boolean acceptsRenewal(BrokerSettings broker) throws IOException {
         TlsClient client = of(broker);
         if (!rejected.containsKey(Key.of(broker))) {
@@ -94,7 +99,7 @@ public final class TlsClients {
         return renewalProblem(broker).isEmpty();
     }
 
-    /** Does not block. */
+    /** Returns why the broker's renewed certificate files are not in use, if so. Does not block. */
     Optional<String> renewalProblem(BrokerSettings broker) {
         Key key = Key.of(broker);
         return Optional.ofNullable(rejected.get(key))
@@ -246,7 +251,10 @@ public final class TlsClients {
         return contents;
     }
 
-    /** Has no cause, because the status shows only the deepest exception. */
+    /**
+     * Creates the error for unusable files. It has no cause, because the status would show only the message of the
+     * deepest exception.
+     */
     private static IOException unusable(SslSettings ssl, Exception failure) {
         String what = ssl.bundle() == null
                 ? "the configured certificate files"

@@ -75,7 +75,8 @@ public record TlsMaterial(
     }
 
     /**
-     * Fails if a peer would refuse the renewed keys, but not the present ones. A wrong clock makes both look invalid.
+     * Fails if the renewed keys have a defect and the present ones have none. If both look invalid, the system clock
+     * may be wrong, so the renewal is accepted.
      */
     public static void requireNoWorse(SslBundle renewed, SslBundle present) throws GeneralSecurityException {
         Optional<String> defect = defect(renewed);
@@ -144,7 +145,8 @@ public record TlsMaterial(
                     .build()
                     .getTrustManagers();
         }
-        // Read even if unused, so that a wrong path is noticed before verification is turned on.
+        // The CA files are read even if they are unused, so that a wrong path is noticed before verification is turned
+        // on.
         List<X509Certificate> listed = listedAuthorities(ssl);
         if (ssl.verify() == Verify.VERIFY_NONE) {
             // The configuration asks for this, and each start of a bridge warns of it.

@@ -69,10 +69,11 @@ final class TrialHandshake {
             socket.setSoTimeout(ALERT_TIMEOUT_MILLIS);
             return socket.getInputStream().read() < 0 ? "the broker closed the connection" : null;
         } catch (SocketTimeoutException e) {
-            // The broker waits for CONNECT.
+            // No alert has arrived, so the broker has accepted the certificate and waits for CONNECT.
             return null;
         } catch (IOException | CertificateException e) {
-            // Withdrawing trust from a CA is a decision, which must also end the open connections.
+            // If the new files distrust the server, the trial still passes: an operator who removes a CA wants the open
+            // connections to end too.
             boolean isDistrusted = e instanceof CertificateException || e.getCause() instanceof CertificateException;
             return isDistrusted ? null : broker.broker().hideIn(Causes.deepest(e));
         }

@@ -27,8 +27,8 @@ public final class Tunnels {
     private Tunnels() {}
 
     /**
-     * Returns the address that a proxy should connect to. It is given the name as such, which it may be the only one to
-     * know.
+     * Returns the address that a proxy should connect to. A host name is left unresolved, because the proxy may be the
+     * only one that can resolve it.
      */
     public static InetSocketAddress destination(ServerAddress broker) {
         return NetUtil.createByteArrayFromIpAddressString(broker.host()) == null
@@ -36,7 +36,7 @@ public final class Tunnels {
                 : new InetSocketAddress(broker.host(), broker.port());
     }
 
-    /** Has the proxy lead to the broker before anything else is sent. */
+    /** Creates the handler that opens a tunnel through the proxy before anything else is sent. */
     public static ProxyHandler through(ProxyAddress proxy, InetAddress address, long timeoutMillis) {
         InetSocketAddress there = new InetSocketAddress(address, proxy.address().port());
         String user = proxy.username();
@@ -51,10 +51,14 @@ public final class Tunnels {
         return handler;
     }
 
-    /** MQTT in binary frames (MQTT 5.0 section 6). They are held as a whole, so how long they may be is bounded. */
+    /**
+     * Adds the handlers that carry MQTT in binary WebSocket frames (MQTT 5.0 section 6). A frame is buffered whole, so
+     * its size is limited.
+     */
     public static void addWebSocket(
             ChannelPipeline pipeline, BrokerSettings broker, ProtocolVersion version, long maxPacketSize) {
-        // The name of the broker is no part of it, since names that work may be none of a URI.
+        // The URI has a placeholder for the host, because a working host name may be invalid in a URI. The Host header
+        // names the real one.
         String uri = (broker.ssl().enable() ? "wss" : "ws") + "://broker"
                 + broker.access().path();
         WebSocketClientProtocolConfig config = WebSocketClientProtocolConfig.newBuilder()
@@ -64,7 +68,7 @@ public final class Tunnels {
                 .subprotocol(version == ProtocolVersion.V3 ? "mqttv3.1" : "mqtt")
                 .maxFramePayloadLength((int) Math.max(LARGEST_FRAME, Math.min(2 * maxPacketSize, 1 << 30)))
                 .handshakeTimeoutMillis(broker.connectTimeout().toMillis())
-                // Who closes a connection does not wait for the other side.
+                // No close frame is sent, so closing the connection does not wait for the other side.
                 .sendCloseFrame(null)
                 .build();
         pipeline.addLast(

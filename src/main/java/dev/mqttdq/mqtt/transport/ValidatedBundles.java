@@ -29,8 +29,9 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
 /**
- * The bundles of {@code spring.ssl.bundle}, each registered or replaced only once it is usable. With Spring Boot's own
- * registry, one unreadable key store prevents the start, and a damaged renewal replaces a working key.
+ * The registry of the SSL bundles in {@code spring.ssl.bundle}. It registers or replaces a bundle only if that is
+ * usable. With Spring Boot's own registry, one unreadable key store prevents the start, and a damaged renewal replaces
+ * a working key.
  *
  * <p>A bundle that has never loaded is retried only when its files change, because repeating a wrong PIN locks a token.
  * Thread-safe.
@@ -40,7 +41,7 @@ final class ValidatedBundles extends DefaultSslBundleRegistry {
 
     private static final long POLL_MILLIS = 2_000;
 
-    /** A renewed certificate may become valid later. */
+    /** A rejected renewal is retried after this many polls, because its certificate may become valid later. */
     private static final int POLLS_PER_RETRY = 30;
 
     private final List<Source> sources = new ArrayList<>();

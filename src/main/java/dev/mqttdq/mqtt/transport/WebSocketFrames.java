@@ -9,7 +9,10 @@ import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import java.util.List;
 
-/** The bytes of MQTT in binary frames (MQTT 5.0 section 6), whose limits mean nothing. */
+/**
+ * Converts between the MQTT byte stream and binary WebSocket frames (MQTT 5.0 section 6). Frame boundaries are
+ * unrelated to packet boundaries.
+ */
 public final class WebSocketFrames extends MessageToMessageCodec<WebSocketFrame, ByteBuf> {
 
     /** Netty-based brokers such as Artemis reject larger frames by default. */
