@@ -44,7 +44,7 @@ public interface AppendListener {
     /** The message is on disk (with {@code queue.sync = always}: fsynced). */
     void stored();
 
-    /** The same, for a listener that needs the offset of the message. */
+    /** Like {@link #stored}, for a listener that needs the offset of the message. */
     default void storedAt(long offset) {
         stored();
     }

@@ -1,7 +1,8 @@
 package dev.mqttdq.store;
 
 /**
- * A message that has left its queue, and whose settlement waits until its outcome is recorded.
+ * A message that has left its queue because it was delivered or dropped. Its {@link Settlement} is not stored until a
+ * reader has recorded this outcome.
  *
  * @param atMillis when it left, by the message clock
  */

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  */
 public final class DropEstimate {
 
-    /** A hung disk must not hold up a reload for long. */
+    /** The timeout for each read, so that a hung disk does not hold up a configuration reload for long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     /** One commit can add this much overhead and journal content to the files. */
@@ -52,7 +52,10 @@ public final class DropEstimate {
         return bytes <= maxBytes ? 0 : share(bytes - maxBytes, bytes);
     }
 
-    /** None in a partition that has no size limit, such as one of an earlier generation. */
+    /**
+     * Returns how many messages this limit on the files would drop. That is none in a partition without a size limit,
+     * such as one that is left from an earlier partition count.
+     */
     public long aboveFileBytes(long maxBytes) {
         if (stored.diskShare() <= maxBytes || stored.limitBytes() == Long.MAX_VALUE) {
             return 0;
@@ -67,7 +70,10 @@ public final class DropEstimate {
         return isLimited && left >= 0 && left < Math.min(NEARLY_FULL_BYTES, stored.diskShare());
     }
 
-    /** The messages that a later one of their topic replaces, if one for each interval between arrivals is kept. */
+    /**
+     * Returns how many messages would be dropped if each topic kept only one message per interval of arrival time, as
+     * {@code topic_interval_ms} does.
+     */
     public long thinned(Duration interval, InstantSource clock) {
         Map<UUID, ThinnedTopic> topics = new HashMap<>();
         long sampled = sample(message -> topics.computeIfAbsent(hash(message.topic()), any -> new ThinnedTopic())
@@ -76,13 +82,17 @@ public final class DropEstimate {
         if (sampled == 0 || sampled >= messages()) {
             return seen;
         }
-        // With many topics, a window has too few messages of each. The age still bounds how many stay.
+        // With many topics, a sample has too few messages of each. But the age of the backlog bounds the number of
+        // intervals, and so the messages that each topic keeps.
         long ageMillis = clock.millis() - AgeClock.corrected(clock, stored.oldestArrivalMillis());
         long intervals = Math.max(0, ageMillis) / interval.toMillis();
         return Math.max(share(seen, sampled), abovePerKey(intervals + 2, ApplicationMessage::topic));
     }
 
-    /** A message that begins an interval passes. A later one is held, until a newer one replaces it or it is sent. */
+    /**
+     * Simulates the interval for one topic. A message that begins an interval passes. A later one is held until a newer
+     * one replaces it or it is sent.
+     */
     private static final class ThinnedTopic {
 
         private long endMillis = Long.MIN_VALUE;
@@ -103,7 +113,7 @@ public final class DropEstimate {
         }
     }
 
-    /** Hashes bound the memory, whatever the length of the keys. */
+    /** Keys are counted by their hashes, which bounds the memory whatever their length. */
     private static UUID hash(String key) {
         return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }
@@ -112,14 +122,17 @@ public final class DropEstimate {
         return (long) Math.ceil((double) messages() * part / Math.max(part, whole));
     }
 
-    /** Assumes that the messages are in the order of their arrival, and spread evenly over their offsets. */
+    /**
+     * Returns how many messages are older than this. It assumes that they are in the order of their arrival, and spread
+     * evenly over their offsets.
+     */
     public long olderThan(Duration age, InstantSource clock) {
         long latest = clock.millis() - age.toMillis();
         long old = leadingOffsets(message -> AgeClock.corrected(clock, message.arrivedAtMillis()) <= latest);
         return old == 0 ? 0 : share(old, leadingOffsets(any -> true));
     }
 
-    /** The messages beyond this many with the same key. */
+    /** Returns how many messages would be dropped if each key kept at most this many. */
     public long abovePerKey(long maxMessages, Function<ApplicationMessage, String> key) {
         Map<UUID, Long> counts = new HashMap<>();
         long sampled = sample(message -> counts.merge(hash(key.apply(message)), 1L, Long::sum));

@@ -24,7 +24,7 @@ public enum DropReason implements Labelled {
     TOO_LARGE,
     /** It was in a file that could not be read. */
     CORRUPT,
-    /** It was forwarded {@code max_hops} times before: it came back in a loop. */
+    /** It was already forwarded {@code max_hops} times, which indicates a loop. */
     LOOP,
     /** It arrived with QoS 0 while the remote was disconnected, and was not stored ({@code queue.store_qos0}). */
     OFFLINE(Trait.INTENDED),
@@ -32,7 +32,7 @@ public enum DropReason implements Labelled {
     TOPIC_INTERVAL(Trait.INTENDED),
     /** A newer message with the same key, or of the same topic, was stored before this one was sent. */
     REPLACED(Trait.INTENDED),
-    /** It is older than {@code queue.max_age}, or the retention period of its message queue. */
+    /** It is older than {@code queue.max_age}, or than the retention period of its message queue. */
     TOO_OLD(Trait.INTENDED, Trait.AGE, Trait.EVICTION),
     /** The queue holds more messages or bytes than its limits, and this was the oldest that was not sent. */
     LIMIT(Trait.EVICTION, Trait.QUEUES_ONLY),
@@ -54,14 +54,17 @@ public enum DropReason implements Labelled {
     CLOCK_STEP(Trait.DEAD_LETTER),
     /** It was still queued when {@code exclude_topic} excluded its topic. */
     EXCLUDED(Trait.DEAD_LETTER),
-    /** The source held it for a filter that was removed, and that has moved to no other bridge. */
+    /**
+     * The source broker had queued it for a filter that was removed from the configuration, and that no other bridge
+     * has taken over.
+     */
     FILTER_REMOVED(Trait.INTENDED),
     /** An operator removed it after saving it in an export. */
     EXPORTED(Trait.INTENDED, Trait.BY_OPERATOR),
     /** It could not be delivered within the bridge's {@code deadline}, or its age is unknown. */
     LATE(Trait.INTENDED, Trait.DEAD_LETTER);
 
-    /** Each has a method of this enum that explains it. */
+    /** The properties of a reason. The methods of {@link DropReason} that test them explain them. */
     private enum Trait {
         INTENDED,
         DEAD_LETTER,
@@ -82,7 +85,7 @@ public enum DropReason implements Labelled {
         this.traits = Set.of(traits);
     }
 
-    /** Whether a setting, a publisher or an operator asked for it. */
+    /** Whether a setting, a publisher or an operator asked for the drop, so that it is not a fault. */
     public boolean isIntended() {
         return traits.contains(Trait.INTENDED);
     }

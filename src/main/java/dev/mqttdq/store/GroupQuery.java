@@ -14,7 +14,7 @@ public record GroupQuery(String from, String containing, Order order, int limit)
         NAME,
         /** The most messages first. */
         BACKLOG,
-        /** The oldest first message first. */
+        /** The group whose first message is the oldest comes first. */
         AGE
     }
 }

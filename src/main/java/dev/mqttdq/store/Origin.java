@@ -4,8 +4,9 @@ import dev.mqttdq.message.Moment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a message came into the queue of a bridge. It is stored as the key of the record, to which {@link StreamKeys} may
- * add a stream ID. The keys of a message queue and of dead letters have other meanings, so their origin is not used.
+ * How a message came into the queue of a bridge. The origin is stored as the key of the record, to which
+ * {@link StreamKeys} may add a stream ID. The keys of a message queue and of dead letters have other meanings, so their
+ * origin is not used. The stored keys look like this:
  *
  * <pre>
  * (no key)                     Received, by a bridge without a deadline

@@ -1,7 +1,7 @@
 package dev.mqttdq.store;
 
 /**
- * Which partition of which bridge.
+ * Identifies one partition of a bridge or message queue.
  *
  * @param bridge the name of the bridge or message queue, for thread names and log lines
  * @param index 0 to {@code buffer_pool_size - 1}

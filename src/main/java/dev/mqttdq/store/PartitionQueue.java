@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One partition: a durable FIFO queue with an acknowledgement for each message. It holds the messages of a bridge or of
- * a message queue, according to {@link PartitionSettings#use}.
+ * a message queue, according to {@link PartitionSettings#use}. A message is <i>due</i> when it may be read,
+ * <i>dispatched</i> when a reader has received it, and <i>settled</i> when it has been delivered or dropped.
  *
  * <p><b>Order.</b> Messages are dispatched in the order of appending. Each is dispatched once, until {@link #rewind},
  * {@link #release} or {@link #retry} makes it due again. A message leaves the queue when it is settled. Settling out of
@@ -94,8 +95,8 @@ public interface PartitionQueue extends AutoCloseable {
     void append(List<Append> appends);
 
     /**
-     * Stores the appends so far even if {@link PartitionSettings#waitsWhenFull} holds them back. It is for messages
-     * that only move, whose caller would time out and duplicate them.
+     * Stores the appends made so far, even if {@link PartitionSettings#waitsWhenFull} holds them back. It is for
+     * messages that are only moved from another queue, whose caller would otherwise time out and duplicate them.
      */
     void admitPending();
 
@@ -121,8 +122,8 @@ public interface PartitionQueue extends AutoCloseable {
     CompletableFuture<List<GroupBacklog>> groups(GroupQuery query);
 
     /**
-     * From now on, tests each message before it is dispatched, on the partition's thread. One that the test accepts is
-     * dropped instead ({@link DropReason#REPLACED}).
+     * Sets a test that runs on the partition's thread before each message is dispatched. If it returns true, the
+     * message is dropped instead ({@link DropReason#REPLACED}).
      */
     void dropOutdated(Predicate<StoredMessage> test);
 
@@ -186,7 +187,7 @@ public interface PartitionQueue extends AutoCloseable {
         rewind(Set.of());
     }
 
-    /** The same, except for these offsets, which stay dispatched. */
+    /** Like {@link #rewind()}, except that the messages with these offsets stay dispatched. */
     void rewind(Set<Long> inflight);
 
     /**
@@ -232,7 +233,10 @@ public interface PartitionQueue extends AutoCloseable {
     /** Completes when all departures so far are confirmed. Fails as {@link #browse} does. */
     CompletableFuture<Void> flushDepartures();
 
-    /** The state as of the last completed step, and broken while a step hangs; never blocks. */
+    /**
+     * Returns the state as of the last completed step. It reports the partition as broken while a step hangs. Never
+     * blocks.
+     */
     PartitionSnapshot snapshot();
 
     /**

@@ -8,7 +8,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one partition keeps its messages.
+ * The settings of one partition.
  *
  * @param segmentBytes largest segment file, in bytes
  * @param maxTotalBytes maximum size of one partition on disk; above it, the oldest messages are dropped
@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param limits further limits
  * @param priority the priority of a queue's message, from 0 to 9; null for no priorities. If it differs from the
  *     previous function, all messages are read again. Its {@code toString} must identify it across processes.
- * @param commitInterval how long the caller collects messages before it appends them; the log then saves writes in turn
+ * @param commitInterval how long the caller collects messages before it appends them; with an interval, the log also
+ *     writes less often
  * @param waitsWhenFull whether appends wait at {@code maxTotalBytes} and the size limits, so that nothing is dropped
  * @param groupLevels the number of topic levels that form a message's group; 0 for no groups. Not with priorities.
  * @param dropsExpired whether a queued message is dropped when its Message Expiry Interval runs out
@@ -56,18 +57,30 @@ public record PartitionSettings(
     /** How a partition's size limit follows the free space of its volume. Only the disk engine knows free space. */
     public enum Growth {
         NONE,
-        /** Grows beyond its floor while a quarter of the volume is free. {@link #maxTotalBytes} sets that floor. */
+        /**
+         * The limit grows beyond its <i>floor</i>, the size that is always allowed, while a quarter of the volume is
+         * free. {@link #maxTotalBytes} sets that floor.
+         */
         BACKLOG,
-        /** Grows beyond {@link QueueLimits#maxMessageBytes} while a quarter is free, and is the first to give way. */
+        /**
+         * The limit grows beyond {@link QueueLimits#maxMessageBytes} while a quarter of the volume is free. These
+         * messages are dropped first when the volume fills up.
+         */
         DEAD_LETTERS,
-        /** The queue of a disabled bridge. It has no limit, but gives way before a backlog does. */
+        /**
+         * The queue of a disabled bridge. It has no limit, but when the volume fills up, its messages are dropped
+         * before those of an active backlog.
+         */
         SET_ASIDE
     }
 
     public enum Use {
         /** The messages of a bridge: dispatched and settled nearly in order. */
         BRIDGE,
-        /** The copies for a replay: like {@link #BRIDGE}, but no payload stays on disk once all are settled. */
+        /**
+         * The copies of delivered messages that are kept for a replay. Like {@link #BRIDGE}, but no payload stays on
+         * disk once all are settled.
+         */
         KEPT_COPIES,
         /** A bridge that keeps only the newest message of each topic, which is the key. */
         LATEST_OF_BRIDGE,
@@ -156,7 +169,10 @@ public record PartitionSettings(
         return with("tracksNewMessages", tracks);
     }
 
-    /** A copy without {@link #maxTotalBytes}. With a {@link #growth}, it still gives way on a full volume. */
+    /**
+     * Returns a copy without {@link #maxTotalBytes}. With a {@link #growth}, the partition still drops messages when
+     * its volume is full.
+     */
     public PartitionSettings unbounded() {
         return with("maxTotalBytes", Long.MAX_VALUE);
     }

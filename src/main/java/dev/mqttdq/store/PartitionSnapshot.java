@@ -5,8 +5,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consistent view of a partition. {@code buffered + dispatched} messages have no settlement on disk yet. Of these,
- * {@code messages} are not settled in memory either, and {@code inflight} of those are dispatched.
+ * A consistent view of a partition. A message is <i>dispatched</i> when a reader has received it, and <i>settled</i>
+ * when it has been delivered or dropped. {@code buffered + dispatched} messages have no settlement on disk yet. Of
+ * these, {@code messages} are not settled in memory either, and {@code inflight} of those are dispatched.
  *
  * @param buffered undispatched messages without a settlement on disk
  * @param dispatched dispatched messages without a settlement on disk

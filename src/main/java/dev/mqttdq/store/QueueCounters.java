@@ -9,8 +9,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the
- * bridge. Any thread may read and add; once drained, {@code enqueue = dequeue = publish + drop}.
+ * The message counts of one bridge or message queue since the process started. They outlive a rebuild of the bridge. A
+ * message is <i>settled</i> when it has been delivered or dropped; once all are, {@code enqueue = dequeue = publish +
+ * drop}. Any thread may read and add.
  */
 public final class QueueCounters {
 
@@ -80,14 +81,17 @@ public final class QueueCounters {
     }
 
     /**
-     * The backlog stays in an orphaned queue, where it is neither queued here nor dropped. It leaves the counters,
-     * because the bridge that recovers it counts it again.
+     * Removes the backlog from the counters, because it stays behind in an orphaned queue, which no bridge uses. It is
+     * neither queued here nor dropped, and the bridge that recovers it counts it again.
      */
     public void setBacklogAside() {
         enqueue.add(dequeue() - enqueue());
     }
 
-    /** The part of {@link #drop(DropReason)} that other owners counted. */
+    /**
+     * Returns the part of {@link #drop(DropReason)} that was counted by other instances, which owned the bridge or
+     * queue before.
+     */
     public long inherited(DropReason reason) {
         return inherited.getOrDefault(reason, 0L);
     }
@@ -102,14 +106,14 @@ public final class QueueCounters {
         enqueue.add(count);
     }
 
-    /** The partitions are about to open again, and will find the messages that are already counted. */
+    /** Records that the partitions are about to open again, so that the messages they find are not counted twice. */
     public void reopening() {
         toFindAgain.set(Math.max(0, enqueue() - dequeue()));
     }
 
     /**
-     * Adds the messages in a partition that has opened, as far as they are not counted yet. A failing disk can keep
-     * more than was counted, and let a partition open long after the others.
+     * Adds the messages that a partition has found when it opened, except those that are already counted. With a
+     * failing disk, a partition can hold more than was counted, and can open long after the others.
      */
     public void found(long count) {
         long known = toFindAgain.getAndUpdate(left -> Math.max(0, left - count));
@@ -123,7 +127,7 @@ public final class QueueCounters {
         } else {
             publish.add(count);
         }
-        // Last, so that a reader that sees a settlement also sees its cause.
+        // This is updated last, so that a reader that sees a settlement also sees its cause.
         dequeue.add(count);
     }
 
@@ -131,7 +135,10 @@ public final class QueueCounters {
         return drop.computeIfAbsent(reason, any -> new LongAdder());
     }
 
-    /** Continues from the settlements that another owner counted, with no message queued. No partition may be open. */
+    /**
+     * Sets the counters to the totals of the instance that owned the bridge or queue before, with no message queued. No
+     * partition may be open.
+     */
     public void restart(long published, ToLongFunction<DropReason> dropped) {
         set(publish, published);
         for (DropReason reason : DropReason.values()) {
@@ -143,7 +150,7 @@ public final class QueueCounters {
         set(enqueue, dequeue());
     }
 
-    /** Never passes through zero, which a scrape would take for a reset. */
+    /** Sets a counter without resetting it first, because a metrics scrape would take a zero for a restart. */
     private static void set(LongAdder counter, long value) {
         counter.add(value - counter.sum());
     }

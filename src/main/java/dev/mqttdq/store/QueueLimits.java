@@ -4,7 +4,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much a message queue keeps. {@link Long#MAX_VALUE} stands for no limit.
+ * The limits on the size and age of the messages in a queue. {@link Long#MAX_VALUE} stands for no limit.
  *
  * <p>The oldest undispatched messages are dropped one by one, including the newest if necessary, until the queue is
  * within its limits. Dispatched messages count but are never dropped. Only they can exceed the limits, and only until

@@ -1,6 +1,6 @@
 package dev.mqttdq.store;
 
-/** How a message left its queue: {@link Published} or {@link Dropped}. */
+/** How a message left its queue: {@link Published} or {@link Dropped}. Either way, it is then <i>settled</i>. */
 public sealed interface Settlement {
 
     /** The remote or a consumer acknowledged it. */

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param offset its position in the partition, growing by one with each message, never reused
  * @param key the key that it was appended with
  * @param origin the meaning of that key for a bridge
- * @param recovered whether it comes from an orphaned queue that its bridge has adopted after sending newer messages
+ * @param recovered whether it comes from an orphaned queue that its bridge has adopted after it had sent newer
+ *     messages, so that it is out of order
  */
 public record StoredMessage(
         long offset, ApplicationMessage message, @Nullable String key, Origin origin, boolean recovered) {

@@ -42,7 +42,7 @@ public final class StoredMessages {
     /**
      * The position of a message; as text {@code partition-offset}.
      *
-     * @param partition its index here
+     * @param partition the partition's index in {@link #partitions()}
      */
     public record Place(int partition, long offset) {
 
@@ -119,12 +119,12 @@ public final class StoredMessages {
         return new Page(found, next.partition < partitions.size() ? next : null);
     }
 
-    /** By their index in a {@link Place}. */
+    /** Returns the partitions, in the order of the indexes that a {@link Place} uses. */
     public List<PartitionQueue> partitions() {
         return partitions;
     }
 
-    /** One for each partition. */
+    /** Creates an estimate for each partition. */
     public List<DropEstimate> estimates() {
         return partitions.stream().map(DropEstimate::new).toList();
     }
@@ -138,7 +138,7 @@ public final class StoredMessages {
         return delete(places, DropReason.DELETED);
     }
 
-    /** The same, counted with this reason. */
+    /** Like {@link #delete(List)}, and counts the messages with this reason. */
     public int delete(List<Place> places, DropReason reason) {
         Map<Integer, List<Long>> offsets = places.stream()
                 .filter(place -> place.partition < partitions.size())

@@ -4,9 +4,9 @@ import dev.mqttdq.store.engine.OffsetBitmap;
 import java.util.TreeSet;
 
 /**
- * The ranks of messages that are not due before a time of their own. That time is kept for the {@value #MAX_TIMED}
- * soonest, in about 7 MB. The others take one bit each: they are all released when the first of them is due, and added
- * again if their time has not come. Not thread-safe.
+ * Tracks the messages that are delayed until a certain time, by their rank (see {@link DispatchedMessages}). The time
+ * is kept only for the {@value #MAX_TIMED} soonest, in about 7 MB. The others take one bit each: they are all released
+ * when the first of them is due, and added again if their time has not come. Not thread-safe.
  */
 final class DelayedMessages {
 
@@ -39,7 +39,7 @@ final class DelayedMessages {
         othersFrom = Math.min(othersFrom, last.untilMillis());
     }
 
-    /** When the next is due, by the wall clock; {@link Long#MAX_VALUE} if there is none. */
+    /** Returns when the next message is due, by the wall clock; {@link Long#MAX_VALUE} if there is none. */
     long nextMillis() {
         return soonest.isEmpty()
                 ? othersFrom

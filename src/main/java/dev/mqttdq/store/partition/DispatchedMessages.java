@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * Tracks which messages of a partition are dispatched to its reader, and which is due next. Not thread-safe.
+ * Tracks which messages of a partition are <i>dispatched</i>, which means handed to its reader, and which message is
+ * due next. A <i>settled</i> message has been delivered or dropped. Not thread-safe.
  *
  * <p>Due messages are ordered by their rank: the offset, minus 2<sup>{@value #PRIORITY_SHIFT}</sup> for each level of
  * priority. The rank of a settled or dispatched message is removed lazily, when it becomes the first of its set.
@@ -26,9 +27,9 @@ final class DispatchedMessages {
     private final Settlements settled;
     /** Dispatched and unsettled, by offset. */
     private final TreeMap<Long, Dispatch> byOffset = new TreeMap<>();
-    /** Due again, at their original ranks. */
+    /** The ranks of the requeued messages that are due again at their original positions. */
     private final OffsetBitmap released = new OffsetBitmap();
-    /** Due again, alternating with new messages, in the order of their release. */
+    /** The ranks of the requeued messages that alternate with new ones, in the order of their release. */
     private final Set<Long> retried = new LinkedHashSet<>();
     /**
      * Due and never dispatched, although they are before {@link #nextOffset}: they have a priority, or were delayed.
@@ -36,7 +37,10 @@ final class DispatchedMessages {
     private final OffsetBitmap skipped = new OffsetBitmap();
 
     private final DelayedMessages delayed = new DelayedMessages();
-    /** The offsets of all undispatched messages before {@link #nextOffset}, and of those that went ahead of it. */
+    /**
+     * The offsets of the undispatched messages before {@link #nextOffset}, and of the released ones that were
+     * dispatched ahead of it.
+     */
     private final OffsetBitmap behind = new OffsetBitmap();
 
     /** The deferred messages, which are not due until they are recalled. */
@@ -244,7 +248,7 @@ final class DispatchedMessages {
         }
     }
 
-    /** Keeps a released message without a priority from being due. */
+    /** Keeps a released message from being due until it is recalled. The message must have no priority. */
     void defer(long offset) {
         if (released.remove(offset)) {
             deferred.add(offset);

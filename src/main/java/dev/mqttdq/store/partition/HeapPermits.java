@@ -11,9 +11,9 @@ import java.util.function.LongSupplier;
 /**
  * Limits how many partitions handle a possibly large record at once. Thread-safe.
  *
- * <p>A permit is held during I/O, which can hang. The limit is therefore exceeded in two cases: each volume can always
- * have one permit, and a bridge gets one if only stalled calls of other bridges hold those of its volume. A volume
- * never has more than twice the limit.
+ * <p>A permit is held during I/O, which can hang, and that must not block other volumes or bridges. So the limit is
+ * exceeded in two cases: each volume can always have one permit, and a bridge gets one if all permits of its volume are
+ * held by stalled calls of other bridges. A volume never has more than twice the limit.
  */
 final class HeapPermits {
 
@@ -53,7 +53,7 @@ final class HeapPermits {
         while (!permit.granted) {
             LockSupport.parkNanos(this, RECHECK_NANOS);
             if (!permit.granted) {
-                // A holder that stalls releases nothing, so nobody else would notice.
+                // A stalled holder never calls release(), so the waiting threads must check for a stall themselves.
                 grant();
             }
         }

@@ -17,7 +17,7 @@ final class Inbox {
 
     private List<Runnable> requests = new ArrayList<>();
     private boolean closed;
-    /** Schedules the partition; null unless it is parked. */
+    /** Schedules the partition on a thread; null unless it is <i>parked</i>, which means idle and without a thread. */
     private @Nullable Runnable unpark;
 
     /** Adds a request; false if the inbox is closed. */
@@ -35,7 +35,10 @@ final class Inbox {
         wake();
     }
 
-    /** Adds a request that can wait for the next one or the end of {@link #take}. It wakes only a parked partition. */
+    /**
+     * Adds a request that is not urgent. It wakes a parked partition, but otherwise waits for the next request or for
+     * the timeout of {@link #take}.
+     */
     synchronized void offerLazily(Runnable request) {
         if (!closed) {
             requests.add(request);
@@ -51,7 +54,7 @@ final class Inbox {
             try {
                 TimeUnit.NANOSECONDS.timedWait(this, nanos);
             } catch (InterruptedException e) {
-                // The flag is not restored, because it would close the files at the next write.
+                // The interrupt flag is not restored, because it would close the files at the next write.
                 LOG.debug("an interrupt of a partition's thread is ignored", e);
             }
         }

@@ -16,8 +16,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops the messages that exceed the {@link QueueLimits}, in bounded steps. It tracks when the next message becomes too
- * old, so that nothing is read before then. Not thread-safe; owned by the partition's thread.
+ * Drops the messages that exceed the {@link QueueLimits}, in bounded steps, or passes them to the limits' eviction
+ * handler, which settles them. It tracks when the next message becomes too old, so that nothing is read before then.
+ * Not thread-safe; owned by the partition's thread.
  */
 final class LimitEnforcer {
 
@@ -28,14 +29,20 @@ final class LimitEnforcer {
     /** A forward step of the wall clock is noticed within this time. */
     private static final long LONGEST_WAIT_MILLIS = Duration.ofMinutes(1).toMillis();
 
-    /** Delays must still end while drops wait for their outcomes. */
+    /**
+     * The interval of steps while too many drops wait for their outcomes to be recorded. Delayed messages must still
+     * become due then.
+     */
     private static final long BACKLOGGED_WAIT_NANOS = Duration.ofMillis(100).toNanos();
 
     private final PartitionContent content;
     private final InstantSource clock;
     private QueueLimits limits;
     private boolean waitsWhenFull;
-    /** The earliest arrival among the messages, or an earlier time. Its age can change with a step of the clock. */
+    /**
+     * A lower bound of the arrival times of all messages. The time at which it becomes too old is not cached, because a
+     * step of the clock can change it.
+     */
     private long earliestArrival;
 
     private boolean unfinished;
@@ -61,7 +68,7 @@ final class LimitEnforcer {
         recheckAge();
     }
 
-    /** The oldest message may have changed, so the next step checks its age. */
+    /** Makes the next step check the age of the oldest message, which may have changed. */
     void recheckAge() {
         earliestArrival = Long.MIN_VALUE;
     }
@@ -71,7 +78,7 @@ final class LimitEnforcer {
         return retentionMillis() != Long.MAX_VALUE && clock.millis() >= tooOldAt(arrivedAtMillis);
     }
 
-    /** A message was appended or released. */
+    /** Records the arrival time of a message that was appended or released. */
     void becameDue(long arrivedAtMillis) {
         earliestArrival = Math.min(earliestArrival, arrivedAtMillis);
     }
@@ -124,7 +131,12 @@ final class LimitEnforcer {
         }
     }
 
-    /** @param roomBytes up to this share of the files, {@link QueueLimits#maxMessageBytes} drops nothing */
+    /**
+     * Runs one bounded step of all limits.
+     *
+     * @param roomBytes {@link QueueLimits#maxMessageBytes} is not enforced while the messages' share of the files is at
+     *     most this
+     */
     void step(long roomBytes) {
         if (content.settlements().isBacklogged()) {
             content.indexes().fillGroups();
@@ -167,7 +179,10 @@ final class LimitEnforcer {
         return dropped;
     }
 
-    /** With a group limit, outcome records are a history. Its oldest give way before the shared index stops a queue. */
+    /**
+     * Drops the oldest outcome records if their groups take so much of the shared group index that other queues lack
+     * room. With a group limit, such records are only a recent history.
+     */
     private int trimHistory(int max) {
         GroupIndex groups = limitedGroups();
         if (groups == null || !groups.crowdsOthers()) {
@@ -218,8 +233,8 @@ final class LimitEnforcer {
     }
 
     /**
-     * The wait for a wall clock time, capped because the clock may be stepped meanwhile; {@link Long#MAX_VALUE} stands
-     * for never.
+     * Returns the nanoseconds until a wall clock time, capped because the clock may be stepped meanwhile.
+     * {@link Long#MAX_VALUE} stands for never.
      */
     static long nanosUntil(long millis, InstantSource clock) {
         if (millis == Long.MAX_VALUE) {

@@ -64,7 +64,7 @@ final class LogPartitionQueue implements PartitionQueue {
         if (worker.snapshot().buffered() > 0) {
             inbox.offer(request);
         } else {
-            // No message can be due before another request arrives.
+            // The partition has no message to dispatch, so there is no need to wake its thread.
             inbox.offerLazily(request);
         }
     }
@@ -110,7 +110,8 @@ final class LogPartitionQueue implements PartitionQueue {
     public void settle(List<Long> offsets, Settlement settlement) {
         Runnable request = () -> worker.ifOpen(open -> offsets.forEach(offset -> open.settle(offset, settlement)));
         if (settings.groupLevels() > 0 || settings.use().isQueue() && settings.waitsWhenFull()) {
-            // The next message of the group, or a publisher, waits for it.
+            // This wakes the partition, because the next message of the group, or a publisher, waits for the
+            // settlement.
             inbox.offer(request);
         } else {
             inbox.offerLazily(request);
@@ -188,7 +189,8 @@ final class LogPartitionQueue implements PartitionQueue {
     @Override
     public CompletableFuture<Integer> settleQueued(List<Long> offsets, Settlement settlement) {
         CompletableFuture<Integer> count = submit(content -> content.settleQueued(offsets, settlement));
-        // Otherwise a large deletion would outrun its outcomes.
+        // The result waits until the outcomes are recorded. A large deletion would otherwise settle messages faster
+        // than that, and outcomes would be skipped.
         return settings.reportsDepartures() ? count.thenCombine(flushDepartures(), (settled, done) -> settled) : count;
     }
 

@@ -19,7 +19,8 @@ import org.springframework.util.Assert;
 
 /**
  * Writes an open partition to its log, and updates content and counters once a write is durable. A write is a batch of
- * messages, or a <em>checkpoint</em> of the settled offsets. Owned by the partition's thread.
+ * messages, or a <em>checkpoint</em> of the offsets that are <em>settled</em>, which means delivered or dropped. Owned
+ * by the partition's thread.
  */
 final class LogWriter {
 
@@ -39,7 +40,9 @@ final class LogWriter {
     private final PendingSettlements unrecorded;
     private PartitionSettings settings;
 
-    /** Whether the last step has left an overflow for the next one. */
+    /**
+     * Whether the last step has reached its maximum of drops, so that the partition may still exceed its size limit.
+     */
     private boolean trimming;
 
     private LogWriter(PartitionContext context, PartitionLog log, PartitionSettings settings) {
@@ -149,7 +152,10 @@ final class LogWriter {
         return settings.growth() == PartitionSettings.Growth.DEAD_LETTERS;
     }
 
-    /** Dead letters do not overflow: their automatic limit only raises the one of {@link LimitEnforcer}. */
+    /**
+     * Returns the size above which messages are dropped as overflow. Dead letters use the configured size: the free
+     * space only raises the limit that {@link LimitEnforcer} applies to them.
+     */
     private long sizeLimit() {
         return holdsDeadLetters() ? settings.maxTotalBytes() : log.sizeLimit(settings.maxTotalBytes());
     }
@@ -183,8 +189,9 @@ final class LogWriter {
     }
 
     /**
-     * Also counts the settlements whose checkpoint has failed, because it may have reached the disk. If it has not, the
-     * next writer finds those messages and counts them again, so the counters add up either way.
+     * Closes the log. It also counts the settlements whose checkpoint has failed, because that may have reached the
+     * disk. If it has not, the next writer finds those messages and counts them again, so the counters add up either
+     * way.
      */
     void close() {
         unrecorded.recorded(unrecorded.copy(), counters);

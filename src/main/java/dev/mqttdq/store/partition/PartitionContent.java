@@ -26,13 +26,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
 /**
- * The messages of an open partition: which are settled, dispatched or due next, and which replace others.
- * Not thread-safe; owned by the partition's thread.
+ * The messages of an open partition: which are <i>settled</i> (delivered or dropped), which are <i>dispatched</i> to a
+ * reader, which is due next, and which replace others. Not thread-safe; owned by the partition's thread.
  */
 final class PartitionContent {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionContent.class);
-    /** The max delayed messages that one dispatch skips, because appends wait meanwhile. */
+    /** The maximum number of delayed messages that one dispatch skips, because appends wait meanwhile. */
     private static final int MAX_SKIPPED = 10_000;
 
     private final PartitionId id;
@@ -93,7 +93,7 @@ final class PartitionContent {
         dropWhenQueued(offset, bytes, DropReason.REPLACED);
     }
 
-    /** Drops a message now, or else if its reader releases it. */
+    /** Drops a message now if it is queued. If it is dispatched, it is dropped only when its reader releases it. */
     void dropWhenQueued(long offset, int bytes, DropReason reason) {
         if (!dispatched.markOutdated(offset, reason) && !settled.contains(offset)) {
             markSettled(offset, bytes, Settlement.dropped(reason), false);
@@ -200,7 +200,8 @@ final class PartitionContent {
                 return;
             }
             if (limits.isTooOld(due.arrivedAtMillis())) {
-                // It need not be among the oldest, some of which are dropped before the next dispatch.
+                // It is evicted here, because it need not be among the oldest messages. The limits then drop some of
+                // those before the next dispatch.
                 evict(due, DropReason.TOO_OLD);
                 limits.becameDue(due.arrivedAtMillis());
                 return;
@@ -213,11 +214,12 @@ final class PartitionContent {
                 drop(due, DropReason.REPLACED);
                 continue;
             }
-            // A message is in its group only once it is due.
+            // With groups, there is no delay to check, because a message joins its group only once it is due.
             long heldUntil = settings.use().isQueue() && groups == null
                     ? message.message().heldUntilMillis()
                     : now;
-            // After a clock was set back, a message may seem to come from the future.
+            // After the clock was set back, the arrival time may be in the future. That alone must not delay the
+            // message.
             if (heldUntil <= Math.max(now, due.arrivedAtMillis())) {
                 markDispatched(poll, rank, due);
                 if (groups != null) {
@@ -282,7 +284,8 @@ final class PartitionContent {
         if (message != null
                 && settings.limits().handlesOnlyAge()
                 && message.message().hasOutcomeType()) {
-            // An outcome only records what became of another message. As dead letters they would warn for ever.
+            // An outcome record only says what became of another message, so it is dropped. As a dead letter, it would
+            // cause a lasting warning.
             drop(record, DropReason.REPLACED);
         } else if (message != null) {
             indexes.reportEviction(record.offset(), reason);
@@ -293,7 +296,10 @@ final class PartitionContent {
         }
     }
 
-    /** With a group limit, outcome records are each device's recent history, so removing old ones is no loss. */
+    /**
+     * Whether an outcome record that is evicted for this reason counts as replaced, and not as lost. With a group
+     * limit, such records are each device's recent history.
+     */
     private boolean trimsHistory(DropReason reason) {
         return settings.groupLevels() > 0
                 && settings.limits().maxGroupMessages() < Long.MAX_VALUE
@@ -359,7 +365,8 @@ final class PartitionContent {
             indexes.returned(offset);
         }
         StoredRecord record = null;
-        // A repair may have recovered the message. If not, it is no longer dispatched.
+        // The log may have repaired itself, so the read is repeated. If the message is lost, it stops being dispatched,
+        // which ends the loop.
         while (record == null && dispatched.get(offset) != null) {
             record = record(offset);
         }
@@ -382,7 +389,7 @@ final class PartitionContent {
         if (message != null) {
             markSettled(offset, message.bytes(), settlement, true);
         }
-        // Its group has waited even if the message was dropped meanwhile.
+        // The message's group is unblocked even if the message was dropped while the reader had it.
         indexes.returned(offset);
     }
 
@@ -497,7 +504,8 @@ final class PartitionContent {
     private void markSettled(long offset, int bytes, Settlement settlement, boolean wasDispatched) {
         Assert.state(offset < log.endOffset(), "a message is settled that was not appended");
         Assert.state(offset >= settled.low(), "a message is settled twice");
-        // The older values first, because only this message shows that they are outdated.
+        // The messages that this one has replaced are settled first. After a restart, only this message would show that
+        // they are outdated.
         for (long older : superseded.takeOlderThan(offset)) {
             DispatchedMessages.Dispatch message = dispatched.remove(older);
             if (message != null) {

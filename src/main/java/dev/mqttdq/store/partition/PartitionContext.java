@@ -58,7 +58,10 @@ record PartitionContext(
         }
     }
 
-    /** Runs a caller's listener on the partition's thread, which it must not be able to break. */
+    /**
+     * Runs a caller's listener on the partition's thread. Neither an exception nor an interrupt from the listener
+     * affects that thread.
+     */
     void callListener(Runnable listener) {
         try {
             listener.run();

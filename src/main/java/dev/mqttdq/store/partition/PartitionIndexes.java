@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionIndexes {
 
-    /** Appends and reads wait for a step. */
+    /** Bounds a step, because appends and reads wait for it. */
     private static final int OFFSETS_PER_STEP = 2_000;
 
     private static final long BYTES_PER_STEP = 4L << 20;
@@ -82,14 +82,17 @@ final class PartitionIndexes {
         settings = next;
     }
 
-    /** A rewind has discarded the order of dispatching. */
+    /**
+     * Makes the next {@link #build} read the priorities or groups again, because a rewind has discarded the order of
+     * dispatching.
+     */
     void rewound() {
         built &= settings.priority() == null && groups == null;
     }
 
     /**
-     * Reads the tags of all unsettled messages, if they are needed and not known. Of several messages with the same
-     * key, all but the last are dropped.
+     * Builds the indexes from the {@link MessageTag tags} of all unsettled messages, unless they are up to date. Of
+     * several messages with the same key, all but the last are dropped.
      */
     void build() {
         if (built) {
@@ -108,7 +111,7 @@ final class PartitionIndexes {
         if (settings.dropsExpired()) {
             expiry = new ExpiryIndex(settled);
             if (tagger == null) {
-                // Expiry alone is not worth delaying the start.
+                // The messages are read later, because the expiry index alone is not worth delaying the start.
                 expiry.addUnread(settled.low(), log.endOffset());
             }
         }
@@ -181,7 +184,10 @@ final class PartitionIndexes {
         return found;
     }
 
-    /** Call it before a limit removes the message, while its group is known. */
+    /**
+     * Reports an eviction to the counters. Call it before the limit removes the message, while its group is still
+     * known.
+     */
     void reportEviction(long offset, DropReason reason) {
         context.counters().evictions().evicting(reason, groups == null ? null : groups.groupOf(offset));
     }
@@ -258,7 +264,10 @@ final class PartitionIndexes {
         }
     }
 
-    /** Uses the proven age. A message that expires only because of a clock step is left to the reader. */
+    /**
+     * Returns the time at which a message expires, corrected for steps of the system clock. A message that expires only
+     * because of such a step is left to the reader.
+     */
     private long deadline(long arrivedAtMillis, long seconds) {
         return AgeClock.corrected(context.clock(), arrivedAtMillis) + 1000 * seconds;
     }
@@ -279,7 +288,7 @@ final class PartitionIndexes {
         }
     }
 
-    /** The reader no longer has a message. */
+    /** Records that the reader has settled or released a message, so that its group can continue. */
     void returned(long offset) {
         if (groups != null) {
             groups.returned(offset);

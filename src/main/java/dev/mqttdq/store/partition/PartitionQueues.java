@@ -26,7 +26,7 @@ import java.util.function.Supplier;
 public final class PartitionQueues {
 
     /**
-     * Lower ones make a test reach them.
+     * The limits that all partitions share. A test uses lower ones to reach them.
      *
      * @param indexedKeys of all partitions together; groups share that memory
      * @param browsedMessages in one result of {@link PartitionQueue#browse}
@@ -45,7 +45,10 @@ public final class PartitionQueues {
 
     private final Supplier<StoreExecutor> executors;
 
-    /** The partitions of a bridge share one, so that their number does not multiply the log lines. */
+    /**
+     * The overflow warning of each bridge. Its partitions share it, so that their number does not multiply the log
+     * lines.
+     */
     private final Map<String, RepeatedWarning> overflowByBridge = new ConcurrentHashMap<>();
 
     private final HeapPermits heap;

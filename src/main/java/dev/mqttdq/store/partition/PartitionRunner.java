@@ -17,8 +17,8 @@ import org.springframework.util.Assert;
 final class PartitionRunner {
 
     /**
-     * An idle partition keeps its thread for this long, which saves handovers. It also bounds the delay of a lazy
-     * request.
+     * An idle partition keeps its thread for this long, which saves handovers. It also bounds the delay of a request
+     * from {@link Inbox#offerLazily}.
      */
     private static final long LINGER = Duration.ofMillis(50).toNanos();
 
@@ -82,7 +82,10 @@ final class PartitionRunner {
         finished.complete(null);
     }
 
-    /** A write that is due would wait for the next fsync, which should also cover what arrives until then. */
+    /**
+     * Waits for a running fsync of the shared journal, and then takes the requests that have arrived meanwhile. A write
+     * that is due has to wait for the next fsync anyway, and can then include them.
+     */
     private void collectDuringFlush(PartitionContent content) {
         if (worker.waitNanos() <= 0 && content.awaitFlush()) {
             runRequests(0);
@@ -90,8 +93,8 @@ final class PartitionRunner {
     }
 
     /**
-     * Returns whether any request arrived in time. A method of its own, so that no message stays reachable during the
-     * next wait.
+     * Runs the requests, and returns whether any arrived in time. It is a separate method so that no local variable
+     * keeps messages in memory during the next wait.
      */
     private boolean runRequests(long timeoutNanos) {
         List<Runnable> requests = inbox.take(timeoutNanos);
@@ -100,8 +103,8 @@ final class PartitionRunner {
     }
 
     /**
-     * Returns false if a request has just arrived. After true, another thread may already run the partition, so touch
-     * nothing.
+     * Gives up the thread, unless a request has just arrived. If it returns true, another thread may already be running
+     * the partition, so the caller must not touch its state.
      */
     private boolean tryPark(long nanos) {
         leaveThread(true);

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The single writer of a partition. In each round it serves readers, appends the waiting messages as one batch,
- * enforces the limits, checkpoints settlements and reclaims space. Readers are served while a write is in flight. Each
- * step retries with its own back-off, so that a full disk can still be drained.
+ * enforces the limits, writes a checkpoint of the settled (delivered or dropped) messages, and reclaims space. Readers
+ * are served while a write is in flight. Each step retries with its own back-off, so that a full disk can still be
+ * drained.
  *
  * <p>{@link PartitionState} lists its states. Owned by the partition's thread. Any thread may call {@link #snapshot}
  * and {@link #opened}.
@@ -79,7 +80,10 @@ final class PartitionWorker {
         return reads;
     }
 
-    /** Before the store is open, nothing is dispatched, so nothing can be settled or released. */
+    /**
+     * Runs the request if the log is open. Otherwise it is ignored: nothing has been dispatched, so nothing can be
+     * settled or released.
+     */
     void ifOpen(Consumer<PartitionContent> request) {
         if (store != null) {
             request.accept(store.content());
@@ -136,7 +140,10 @@ final class PartitionWorker {
         return !appends.isEmpty() && !isFull();
     }
 
-    /** Any settlement starts a round, so a full partition needs no retries. */
+    /**
+     * Whether appends must wait at a size limit. They need no timer for a retry, because any settlement starts a new
+     * round.
+     */
     private boolean isFull() {
         return store != null && !appends.hasAdmitted() && (store.roomBytes() == 0 || store.roomMessages() == 0);
     }
@@ -174,7 +181,8 @@ final class PartitionWorker {
         if (nanosUntilCheckpoint() <= 0) {
             checkpointing.start(() -> open.checkpoint().thenRun(() -> {
                 checkpointDue = false;
-                // The log may have left its fsync to a later checkpoint, and an idle partition has no further round.
+                // Schedule the next checkpoint now. The log may have left its fsync to that one, and an idle partition
+                // has no further round that would schedule it.
                 if (open.log().hasGrown() && !open.log().isCheckpointUrgent()) {
                     scheduleCheckpoint(open.checkpointDelayNanos());
                 }
@@ -197,7 +205,8 @@ final class PartitionWorker {
         if (open.log().isReclaimDue()) {
             compacting.attempt(() -> context.withHeapPermit(() -> open.log().reclaim(open.content()::read)));
         } else {
-            // Settlements can make a failed step unnecessary, so that no retry would clear its failure.
+            // Settlements can make a failed compaction unnecessary. It is then never retried, so its failure is cleared
+            // here.
             compacting.reset();
         }
     }

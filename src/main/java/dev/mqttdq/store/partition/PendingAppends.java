@@ -32,7 +32,7 @@ final class PendingAppends {
     private final long largestRecordBytes = PartitionQueues.largestRecordBytes();
     private final Deque<Append> appends = new ArrayDeque<>();
 
-    /** How many of the oldest may exceed the limits. */
+    /** How many of the oldest appends are stored even if the partition is at its limits. */
     private int admitted;
 
     PendingAppends(PartitionContext context, Runnable updateSnapshot) {
@@ -40,7 +40,7 @@ final class PendingAppends {
         this.updateSnapshot = updateSnapshot;
     }
 
-    /** Refuses a message that is too large, and counts it as dropped. */
+    /** Queues an append. A message that is too large is refused, and counted as dropped. */
     void add(Append message) {
         long bytes = message.bound();
         if (bytes <= largestRecordBytes) {
@@ -111,7 +111,10 @@ final class PendingAppends {
         }
     }
 
-    /** Drops at most as much as has arrived. An older excess is left to the bounded steps of the limits. */
+    /**
+     * Drops the oldest messages if the batch has caused an overflow, but at most as many bytes as it has added. An
+     * older excess is left to the bounded steps of the {@link LimitEnforcer}.
+     */
     private void makeRoom(LogWriter store, long bytesBefore) {
         if (store.isOverflowing()) {
             context.withHeapPermit(() -> store.dropOverflow(Integer.MAX_VALUE, bytesBefore));

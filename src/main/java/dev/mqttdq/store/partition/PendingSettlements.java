@@ -5,7 +5,10 @@ import dev.mqttdq.store.Settlement;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Counts the settlements that no checkpoint has made durable yet. Not thread-safe. */
+/**
+ * Counts the messages that are settled (delivered or dropped), but whose settlement no checkpoint has made durable yet.
+ * Not thread-safe.
+ */
 final class PendingSettlements {
 
     private final Map<Settlement, Long> counts = new HashMap<>();

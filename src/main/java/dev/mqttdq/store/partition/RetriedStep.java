@@ -94,7 +94,10 @@ final class RetriedStep {
         }
     }
 
-    /** An earlier I/O error must not hide it, although both have the same kind. */
+    /**
+     * Logs an unexpected exception unless it repeats the last one. It compares classes, because such an exception has
+     * the same kind as an I/O error, which must not hide it.
+     */
     private void logUnexpected(Throwable thrown) {
         Throwable previous = failure == null ? null : failure.getCause();
         if (previous == null || previous.getClass() != thrown.getClass()) {

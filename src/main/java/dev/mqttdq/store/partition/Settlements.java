@@ -17,14 +17,18 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes settlements to the log. With {@link PartitionSettings#reportsDepartures}, each first waits until a reader has
- * recorded its outcome. Meanwhile the message is gone for the rest of the partition, but would return after a crash.
- * Settlements reach the log in their order, so a crash revives no message whose successor stays settled. Owned by the
- * partition's thread.
+ * Passes settlements, the records of delivered or dropped messages, to the log. With
+ * {@link PartitionSettings#reportsDepartures}, each first waits until a reader has recorded its outcome. Meanwhile the
+ * rest of the partition treats the message as gone, but it would return after a crash. Settlements reach the log in
+ * their order, so a crash cannot bring back a message while a later settlement survives. Owned by the partition's
+ * thread.
  */
 final class Settlements {
 
-    /** Limits and expiry pause above this many, because they can drop much faster than outcomes are written. */
+    /**
+     * Limits and expiry pause while more settlements than this are waiting, because they can drop messages much faster
+     * than outcomes are written.
+     */
     private static final int BACKLOGGED = 20_000;
 
     /** Beyond this many, the oldest are settled without an outcome, because consumers must not wait. */
@@ -127,7 +131,10 @@ final class Settlements {
         }
     }
 
-    /** The log has lost this many unsettled records of {@code [from, to)}, and an outcome needs its record. */
+    /**
+     * Records that the log has lost this many unsettled records of {@code [from, to)}. Their outcomes are skipped,
+     * because an outcome is built from the record.
+     */
     void lost(long from, long to, long count) {
         countSkipped(count);
         if (waiting.keySet().removeIf(offset -> offset >= from && offset < to)) {
@@ -140,7 +147,7 @@ final class Settlements {
     List<Departure> nextBatch(LongFunction<@Nullable StoredMessage> reader) {
         List<Departure> batch = new ArrayList<>();
         long bytes = 0;
-        // A copy, because a failed read removes entries.
+        // This iterates over a copy, because a failed read removes entries.
         for (Waiting next : waiting.values().stream().limit(BATCH_MESSAGES).toList()) {
             StoredMessage stored = bytes < BATCH_BYTES ? reader.apply(next.offset) : null;
             if (stored != null) {
@@ -166,7 +173,10 @@ final class Settlements {
         runFlushes();
     }
 
-    /** A limit drops its messages again at the next start. But an acknowledged or deleted one must not return. */
+    /**
+     * Settles the waiting messages without outcomes if any was dispatched, delivered or removed by an operator, because
+     * those must not return. If only limits have dropped them, they are left to be dropped again at the next start.
+     */
     void close() {
         if (waiting.values().stream().anyMatch(one -> one.dispatched || isDefinite(one.settlement))) {
             countSkipped(waiting.size());

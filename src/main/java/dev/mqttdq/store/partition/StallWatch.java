@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Detects a partition whose storage neither answers nor fails. Its own thread is blocked then, so the threads that read
- * its snapshot evaluate the timestamps. Thread-safe.
+ * Detects a partition whose storage neither responds nor fails. The partition's own thread is blocked then, so it only
+ * records timestamps, and the threads that read its snapshot evaluate them. Thread-safe.
  */
 final class StallWatch {
 
-    /** Well above the pauses of a busy SD card. */
+    /** The time without progress that counts as a stall. It is well above the pauses of a busy SD card. */
     private static final Duration LIMIT = Duration.ofSeconds(15);
 
     static final String PROBLEM =
@@ -25,7 +25,7 @@ final class StallWatch {
         this.nanoTime = nanoTime;
     }
 
-    /** The partition has work, and has just received it or completed a part of it. */
+    /** Restarts the timer, when the partition receives work or completes a part of it. */
     void progress() {
         lastProgress = nanoTime.getAsLong();
     }

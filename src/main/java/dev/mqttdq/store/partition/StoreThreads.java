@@ -14,12 +14,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class StoreThreads implements StoreExecutor {
 
-    /** Each busy partition holds one during its bridge's fsync, so this lets eight default bridges commit at once. */
+    /**
+     * Each busy partition holds a thread during its bridge's fsync, so this lets eight bridges with default settings
+     * commit at once.
+     */
     static final int THREADS = 32;
 
     private static final long KEEP_ALIVE_SECONDS = 5;
 
-    /** The pool's queue holds each partition at most once. */
+    /** The pool's queue is bounded, because it holds each partition at most once. */
     private final ThreadPoolExecutor pool = pool(THREADS);
 
     private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1, StoreThreads::thread);

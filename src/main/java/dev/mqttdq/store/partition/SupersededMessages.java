@@ -7,9 +7,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Tracks dispatched messages that a newer one with the same key has superseded. After a restart, only that newer
- * message shows that they are outdated. So when it leaves the log, they are dropped with it. Not thread-safe; owned by
- * the partition's thread.
+ * Tracks the messages that a newer one with the same key has superseded while they were dispatched to a reader. After a
+ * restart, only that newer message shows that they are outdated. So when it leaves the log, they are dropped with it.
+ * Not thread-safe; owned by the partition's thread.
  */
 final class SupersededMessages {
 

@@ -237,7 +237,7 @@ public record Block(
         long writtenAtMillis = fields.getLong();
         int count = fields.getInt();
         int length = fields.getInt();
-        // A payload may look like a header.
+        // Check that the fields are plausible, because a payload may look like a header.
         return count < 0 || length < 0 || count > length / (RECORD_HEADER_BYTES + RecordCodec.SMALLEST_BYTES)
                 ? null
                 : new Block(firstOffset, startPosition, writtenAtMillis, count, new byte[0], length);

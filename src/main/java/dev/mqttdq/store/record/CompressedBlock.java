@@ -55,7 +55,7 @@ public final class CompressedBlock implements StoredBlock {
         Block header = block.with(new byte[0]);
         byte[] deflated = block.length() == 0 || block.length() > MAX_INFLATED_BYTES ? null : deflate(block);
         if (deflated == null) {
-            // A very large record fills its array, and a copy would take as much memory again.
+            // Avoid the copy if possible: a very large record fills its array, and a copy would double the memory.
             byte[] records = block.records();
             byte[] body = records.length == block.length() ? records : Arrays.copyOf(records, block.length());
             return new CompressedBlock(header, body, 0);

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  *     payload, to the end of the record
  * </pre>
  *
- * The key is that of a message queue; bridges have none. Strings (UTF-8) and correlation data are preceded by their
- * length in bytes (4). All numbers are big-endian.
+ * The key is that of a message queue, or holds the {@code Origin} of a bridge's message. Strings (UTF-8) and
+ * correlation data are preceded by their length in bytes (4). All numbers are big-endian.
  */
 public final class RecordCodec {
 

@@ -59,7 +59,8 @@ public final class DirectoryMarker {
         DirectoryMarker mark = new DirectoryMarker(directory, "a service", disk);
         mark.requireNobodyElse();
         try {
-            // Written at every start, as the most reliable test of whether the directory is writable.
+            // The marker is written at every start, because that is the most reliable test of whether the directory is
+            // writable.
             mark.write();
         } catch (StorageException e) {
             LOG.error("{}", e.getMessage());
@@ -179,7 +180,8 @@ public final class DirectoryMarker {
         String text = "mqtt-dq " + LAYOUT + " " + version + " " + owner + " ";
         try {
             AtomicFile.write(disk, directory.resolve(FILE), UTF_8.encode(text + checksum(text) + "\n"));
-            // The directory may have been created or renamed by a process that was killed before it could do this.
+            // The directory may have been created or renamed by a process that was killed before it could fsync the
+            // parent.
             disk.syncParent(directory);
         } catch (IOException e) {
             throw DiskErrors.of("cannot write to", directory, e);

@@ -107,7 +107,10 @@ public final class DiskCatalog implements Catalog {
         DiskErrors.run("cannot write", file, () -> disk.force(file));
     }
 
-    /** Truncates after writing, so that a killed process never leaves an emptied file. */
+    /**
+     * Overwrites the file, or appends to it. It truncates only after writing, so that a killed process never leaves an
+     * empty file.
+     */
     private void writeInPlace(Path file, byte[] bytes, boolean append) throws IOException {
         boolean exists = Files.exists(file);
         if (!exists) {

@@ -94,7 +94,10 @@ public final class DiskErrors {
         return "the file system is read-only: mount it writable, or choose another directory";
     }
 
-    /** Names the nearest file or directory that exists, since that is the one with the wrong owner. */
+    /**
+     * Describes a denied access. It names the nearest file or directory that exists, because that is the one with the
+     * wrong owner.
+     */
     private static String noAccess(Path file) {
         if (SystemdUnit.runsThisProcess() && file.startsWith("/home")) {
             return "the service has no access to this home directory: check its owner, "

@@ -127,7 +127,7 @@ public final class PartitionDirectory {
         release(marker, DiskErrors.wrapping("cannot create", marker, () -> disk.create(marker)));
     }
 
-    /** Valid before {@link #segments}, which removes the marker. */
+    /** Whether {@link #markJournalSalvaged} was called. Ask before {@link #segments}, which removes the marker file. */
     public boolean isJournalSalvaged() {
         return Files.exists(salvaged(journal()));
     }
@@ -226,9 +226,9 @@ public final class PartitionDirectory {
     }
 
     /**
-     * Makes durable what a killed process may have left in the page cache only: the directory's entries, the journal,
-     * the settled offsets and the last segment. Recovery trusts what it reads, and then deletes or overwrites the other
-     * copy.
+     * Fsyncs what a killed process may have left only in the page cache: the directory's entries, the journal, the
+     * settled offsets and the last segment. Recovery trusts what it reads there, and then deletes or overwrites the
+     * other copy of that data.
      */
     public void syncLeftovers() {
         List<Path> files = new ArrayList<>(list(name -> name.equals(JOURNAL) || name.equals(SETTLED)));

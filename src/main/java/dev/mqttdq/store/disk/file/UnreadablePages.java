@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a file with unreadable pages from a passing I/O error, and reads such pages as zeros. The checksums of the
- * formats then treat them like any other corruption. Thread-safe.
+ * Distinguishes a file with permanently unreadable pages from a transient I/O error, and reads such pages as zeros. The
+ * checksums of the file formats then treat them like any other corruption. Thread-safe.
  */
 public final class UnreadablePages {
 
@@ -33,7 +33,10 @@ public final class UnreadablePages {
     private final Map<Path, Integer> failures = new ConcurrentHashMap<>();
     private final Set<Path> damaged = ConcurrentHashMap.newKeySet();
 
-    /** @param attempts how many failures of a file are left to the caller's retries, plus one */
+    /**
+     * @param attempts the number of failed reads of a file after which it is checked for unreadable pages. Earlier
+     *     failures are thrown, so that the caller retries.
+     */
     public UnreadablePages(Disk disk, int attempts) {
         this.disk = disk;
         this.attempts = attempts;
@@ -54,13 +57,16 @@ public final class UnreadablePages {
         return damaged.contains(file);
     }
 
-    /** The file is replaced or deleted. */
+    /** Forgets the failures of a file that has been replaced or deleted. */
     public void forget(Path file) {
         failures.remove(file);
         damaged.remove(file);
     }
 
-    /** If several pages are all unreadable, the device has failed, and may come back with the file intact. */
+    /**
+     * Reads every page, and returns whether some are unreadable. It returns false if a file has several pages and all
+     * fail: the whole device has then failed, and may come back with the file intact.
+     */
     private boolean probe(Path file) {
         try (FileChannel channel = disk.openForReading(file)) {
             long pages = (channel.size() + PAGE_BYTES - 1) / PAGE_BYTES;

@@ -28,7 +28,8 @@ final class GroupCommit {
     private static final long SLOW_NANOS = Duration.ofMillis(2).toNanos();
 
     /**
-     * The pause and the leader's wait end after these shares of an fsync's duration, counted from the last one's end.
+     * The pause and the leader's wait end after these fractions of an fsync's duration, counted from the end of the
+     * last fsync.
      */
     private static final double PAUSE_SHARE = 0.5;
 
@@ -89,7 +90,8 @@ final class GroupCommit {
     }
 
     private long remainingNanos(double share) {
-        // A single publisher must not wait for itself, even if it alternates between partitions.
+        // There is no wait unless several partitions are busy. A single publisher would only wait for itself, even if
+        // it alternates between partitions.
         if (!isSlow() || expected.size() < 2) {
             return 0;
         }
@@ -99,7 +101,7 @@ final class GroupCommit {
     /** Returns once the partition's writes are durable, or this thread has run the fsync, whose failure it rethrows. */
     void commit(Object partition, BooleanSupplier isDurable, Runnable fsync) {
         if (Thread.currentThread().equals(leader)) {
-            // Reentrant like a lock, for partitions that share one thread.
+            // The leader may call again, as with a reentrant lock. That happens if partitions share one thread.
             fsync.run();
         } else if (lead(partition, isDurable)) {
             leader = Thread.currentThread();
@@ -158,7 +160,7 @@ final class GroupCommit {
         try {
             TimeUnit.NANOSECONDS.timedWait(this, nanos);
         } catch (InterruptedException e) {
-            // The flag is not restored, because it would close the file.
+            // The interrupt flag is not restored, because it would close the file.
             LOG.debug("an interrupt of a partition's thread is ignored", e);
         }
     }

@@ -11,7 +11,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The entries of one partition that an earlier process left in journals. Not thread-safe. */
+/**
+ * The entries of one partition that an earlier process left in journals: its records, and the offsets of its settled
+ * (delivered or dropped) messages. Not thread-safe.
+ */
 public final class JournalContent {
 
     private final NavigableMap<Long, StoredRecord> records = new TreeMap<>();

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A batch or a checkpoint of one partition. Either stays true for good, so recovery needs neither their order nor their
- * age.
+ * One entry of a journal: a batch of records, or a checkpoint of the messages that one partition has delivered or
+ * dropped. A later entry never invalidates an earlier one, so recovery needs neither their order nor their age.
  *
  * <pre>
  * batch       partition (4) │ 1 │ the records as a {@link Block}

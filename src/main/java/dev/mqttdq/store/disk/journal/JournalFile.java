@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * changes no metadata. Writing continues on a fresh page after each fsync, so a device that destroys the page being
  * written destroys nothing durable.
  *
- * <p>Each {@link Member} pins the pages from its oldest needed entry on. It is asked to release them before the ring is
- * full, and after a failed write. Nobody waits for that: a member that finds no room writes to its other files.
- * Thread-safe.
+ * <p>Each partition is a {@link Member}, and <i>pins</i> the pages from its oldest needed entry on, so that they are
+ * not overwritten. It is asked to release them before the ring is full, and after a failed write. Nobody waits for
+ * that: a member that finds no room writes to its other files. Thread-safe.
  */
 public final class JournalFile {
 
@@ -72,7 +72,7 @@ public final class JournalFile {
      */
     private boolean foreign;
 
-    /** The number of pages begun so far, over all rounds. */
+    /** The number of pages begun so far. It keeps growing when the ring wraps around. */
     private long head;
 
     /** Writes are numbered. The latest fsync covers those up to {@code sealed}, once it has completed. */
@@ -198,17 +198,20 @@ public final class JournalFile {
             return checkpointsFrom != UNPINNED;
         }
 
-        /** The member's batches are in a segment, or durably settled. */
+        /** Unpins the member's batches, whose messages are in a segment or durably recorded as delivered or dropped. */
         void releaseBatches() {
             change(() -> batchesFrom = UNPINNED);
         }
 
-        /** The member's checkpoints are in another file. */
+        /** Unpins the member's checkpoints, which are in another file. */
         void releaseCheckpoints() {
             change(() -> checkpointsFrom = UNPINNED);
         }
 
-        /** The member's last write was a checkpoint that includes all earlier ones. */
+        /**
+         * Unpins all checkpoints but the member's last write, which must be a checkpoint that includes the earlier
+         * ones.
+         */
         void releaseEarlierCheckpoints() {
             change(() -> checkpointsFrom = lastWriteFrom);
         }
@@ -294,7 +297,10 @@ public final class JournalFile {
         return true;
     }
 
-    /** Durably creates an empty file, replacing any other. The lock tells other processes that it is no leftover. */
+    /**
+     * Durably creates an empty file, replacing any other. The lock tells other processes that the file is in use, and
+     * was not left by a crash.
+     */
     private FileChannel create() throws IOException {
         boolean exists = Files.exists(file);
         FileChannel created = exists ? disk.open(file) : disk.create(file);
@@ -323,7 +329,10 @@ public final class JournalFile {
         }
     }
 
-    /** Zeros instead of a sparse file, so that later writes allocate nothing. */
+    /**
+     * Grows the file if necessary. It writes zeros instead of leaving a sparse file, so that later writes allocate
+     * nothing.
+     */
     private void allocate(FileChannel open) throws IOException {
         long needed = Math.max(1, Math.min(head, capacity)) * PAGE_BYTES;
         if (allocatedBytes < needed) {
@@ -332,7 +341,8 @@ public final class JournalFile {
                     needed,
                     Math.min((long) capacity * PAGE_BYTES, allocatedBytes + Math.min(allocatedBytes, MAX_STEP_BYTES)));
             while (allocatedBytes < size) {
-                // By page: Linux may cache one large write as a unit, and then dirties all of it for each small write.
+                // The zeros are written page by page. Linux may cache one large write as a unit, and then dirties all
+                // of it for each small write.
                 for (int at = 0; at < STEP_BYTES; at += PAGE_BYTES) {
                     writeFully(open, ByteBuffer.allocate(PAGE_BYTES), allocatedBytes + at);
                 }
@@ -355,10 +365,10 @@ public final class JournalFile {
                 && members.stream().anyMatch(other -> !other.left && other.lastBatch <= sealed)
                 && linger.waiters().tryAcquire()) {
             try {
-                // Ends when the last member begins the fsync. An early return only costs another fsync.
+                // The wait ends when the last member begins the fsync. An early return only costs another fsync.
                 TimeUnit.NANOSECONDS.timedWait(this, linger.time().toNanos());
             } catch (InterruptedException e) {
-                // The flag is not restored, because it would close the file.
+                // The interrupt flag is not restored, because it would close the file.
                 LOG.debug("an interrupt of a partition's thread is ignored", e);
             } finally {
                 linger.waiters().release();
@@ -382,7 +392,7 @@ public final class JournalFile {
             throw DiskErrors.of("cannot write", file, e);
         }
         synchronized (this) {
-            // Linux reports a failed write only once, perhaps to another thread.
+            // Check again, because Linux reports a failed write only once, perhaps to another thread.
             requireWorking();
             synced = sealed;
             syncedAtMillis = clock.millis();
@@ -397,8 +407,8 @@ public final class JournalFile {
     }
 
     /**
-     * The state of the unsynced pages is unknown. The file stays as it is until no member needs it, and is then created
-     * again.
+     * Closes the file after a failure, because the state of its unsynced pages is unknown. The file stays as it is
+     * until no member needs it, and is then created again.
      */
     private synchronized void fail(IOException cause) {
         failure = Objects.requireNonNullElse(failure, cause);

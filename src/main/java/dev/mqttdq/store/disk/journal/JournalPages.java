@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * Encodes the entries of a {@link JournalFile} as pages, and finds them again. Each page is parsed from its own start,
- * so a damaged page costs only the entries that touch it, and no payload can pass for an entry. Not thread-safe.
+ * so a damaged page loses only the entries that touch it, and no payload can be mistaken for an entry. Not thread-safe.
  *
  * <pre>
  * page      magic "mqdqjnl" and the version, 2 (8) │ CRC-32C of the magic (4) │ fragment … │ zeros

@@ -64,7 +64,10 @@ public final class LeftoverJournal {
                 .toList();
     }
 
-    /** Fsyncs it first, because after a kill it may exist only in the page cache. */
+    /**
+     * Reads the file. It fsyncs it first, because after the process was killed, the content may exist only in the page
+     * cache.
+     */
     byte[] read(UnreadablePages unreadable) {
         if (!Files.notExists(file)) {
             DiskErrors.run("cannot sync", file, () -> disk.force(file));
@@ -82,8 +85,8 @@ public final class LeftoverJournal {
     }
 
     /**
-     * Moves its entries to the journals of their partitions. That must precede any move of a partition, because entries
-     * name theirs by its directory. A repeated attempt adds nothing twice.
+     * Moves the entries to the journals of their partitions. This must precede any move of a partition, because an
+     * entry identifies its partition by the name of the directory. A repeated attempt adds nothing twice.
      *
      * @throws StorageException of kind LOCKED if the journal or a partition is in use, or FULL if there is no room
      */
@@ -106,7 +109,7 @@ public final class LeftoverJournal {
                         .toList();
                 addTo(partition, own, corrupt, unreadable);
             }
-            // The time of the last write names a quarantined file.
+            // A quarantined file is named after the time of its last write.
             remove(unreadable.isDamaged(file), file.toFile().lastModified());
             DiskErrors.run("cannot sync", bridge, () -> disk.sync(bridge));
             unreadable.forget(file);
@@ -154,7 +157,8 @@ public final class LeftoverJournal {
             List<Path> journals = PartitionDirectory.list(disk, bridge, LeftoverJournal::isJournal);
             journals.forEach(journal -> DiskErrors.run("cannot delete", journal, () -> disk.delete(journal)));
             if (!journals.isEmpty()) {
-                // New partitions must never find its entries.
+                // The deletion must be durable, so that new partitions never find the old entries after a power
+                // failure.
                 DiskErrors.run("cannot sync", bridge, () -> disk.sync(bridge));
             }
         });
@@ -164,7 +168,10 @@ public final class LeftoverJournal {
         return bridge.resolve(Integer.toString(partition));
     }
 
-    /** A partition that reads the journal in place does not lock it, but holds the lock of its own directory. */
+    /**
+     * Runs an action while it holds the locks of the partitions' directories. A partition that is reading this journal
+     * does not lock the file, but does hold the lock of its directory.
+     */
     private void whileLocked(List<Integer> partitions, Runnable action) {
         List<DirectoryLock> locks = new ArrayList<>();
         try {

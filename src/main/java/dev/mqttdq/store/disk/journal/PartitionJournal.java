@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * Makes a partition's small batches and its settlements durable in a {@link JournalFile}. Settlements move on to the
- * {@link SettledStore} when they become many, or before they justify deleting a file. Not thread-safe; owned by the
- * partition's thread.
+ * Makes a partition's small batches and its <i>settlements</i>, the records of delivered or dropped messages, durable
+ * in a {@link JournalFile}. Settlements are moved to the {@link SettledStore} when there are many, and before a file is
+ * deleted because of them. Not thread-safe; owned by the partition's thread.
  */
 public final class PartitionJournal {
 
@@ -93,8 +93,8 @@ public final class PartitionJournal {
     }
 
     /**
-     * Saves the state once per process; call it before each append. Recovery can tell a torn write from a loss only if
-     * it knows the state before that write.
+     * Writes the settled store if this process has not done so yet; call it before each append. Recovery can
+     * distinguish a torn write from a loss only if it knows the state before that write.
      */
     public void prepare(long endOffset, boolean sync) {
         if (!saved) {

@@ -17,8 +17,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's settled offsets, apart from the latest ones in its {@link JournalFile}. Losing the file, or its last
- * writes, only causes duplicates.
+ * Stores the offsets of a partition's <i>settled</i> messages, those that were delivered or dropped. The latest ones
+ * may be only in its {@link JournalFile}. Losing the file, or its last writes, only causes duplicates.
  *
  * <pre>
  * file  settled
@@ -41,7 +41,10 @@ public final class SettledStore {
     /** Disk formats 3 and 4 have complete states without padding. */
     private static final long MAGIC_2 = 0x6d716471656e6402L;
 
-    /** Disk format 2 has the layout of format 3 under this label. Disk format 1 has one state without a length. */
+    /**
+     * Disk format 2 has the layout of format 3 with this magic number. Disk format 1 has it too, with a single state
+     * and no length field.
+     */
     private static final long MAGIC_1 = 0x6d716471656e6401L;
 
     private static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
@@ -94,7 +97,8 @@ public final class SettledStore {
     private State decode(byte[] all) {
         ByteBuffer source = ByteBuffer.wrap(all);
         int end = all.length - CRC_BYTES;
-        // Format 2 has its length where format 1 has the upper half of an offset.
+        // This detects disk format 1. Format 2 has the same magic number, but has its length where format 1 has the
+        // upper half of an offset.
         if (end >= HEADER_BYTES
                 && source.getLong(0) == MAGIC_1
                 && source.getInt(Long.BYTES) != all.length
@@ -116,7 +120,7 @@ public final class SettledStore {
                 if (start == 0) {
                     break;
                 }
-                // Padding, a torn write or corruption.
+                // These bytes are padding, a torn write or corruption, so continue at the next page.
                 complete &= all[start] == 0;
                 start = JournalPages.roundUp(start + 1);
                 continue;
@@ -156,7 +160,7 @@ public final class SettledStore {
                 add(open, encode(added, endOffset), sync);
             }
         } catch (IOException e) {
-            // No checkpoint may follow a torn one.
+            // The next write replaces the file, because no checkpoint may be appended after a torn one.
             close();
             throw DiskErrors.of("cannot write", file, e);
         }

@@ -26,7 +26,10 @@ public final class SharedJournals {
 
     public static final String FILE = "shared-journal";
 
-    /** A quarter of a volume's store threads, so that partitions that wait for each other delay no other bridge. */
+    /**
+     * The maximum number of threads that wait for other partitions. It is a quarter of a volume's store threads, so
+     * that they delay no other bridge.
+     */
     private static final int MAX_WAITERS = 8;
 
     private final Disk disk;
@@ -59,7 +62,7 @@ public final class SharedJournals {
         this.linger = new JournalFile.Linger(linger, new Semaphore(MAX_WAITERS));
     }
 
-    /** Whether the partition belongs to a bridge's current generation. */
+    /** Whether this is one of a bridge's current partitions, whose directories have a plain number as their name. */
     static boolean canShare(Path partition) {
         return partition.getFileName().toString().matches("0|[1-9]\\d{0,8}");
     }
@@ -144,7 +147,10 @@ public final class SharedJournals {
             return holdsLeftover;
         }
 
-        /** The partition's other files have all that it read from the leftover journal. */
+        /**
+         * Releases the leftover journal, once the partition's other files have all that it read from there. The last
+         * partition to do so deletes it.
+         */
         void releaseLeftover() {
             synchronized (slot) {
                 if (slot.holders.equals(Set.of(index(partition)))) {
@@ -175,7 +181,7 @@ public final class SharedJournals {
             }
         }
 
-        /** Follows the partition's last use of the journal. */
+        /** Call it after the partition's last use of the journal. */
         public void close() {
             synchronized (slot) {
                 if (!closed) {

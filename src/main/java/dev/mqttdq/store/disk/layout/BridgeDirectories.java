@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists every directory that holds a bridge's queue, so that orphans are found wherever {@code queue.base_dir} pointed.
- * Paths inside the data directory are stored relative to it, so that a backup can be restored elsewhere.
+ * Lists every directory that holds a bridge's queue, so that <i>orphans</i>, queues that no configured bridge uses, are
+ * found wherever {@code queue.base_dir} pointed. Paths inside the data directory are stored relative to it, so that a
+ * backup can be restored elsewhere.
  */
 public final class BridgeDirectories implements BridgeLogs {
 
@@ -72,7 +73,8 @@ public final class BridgeDirectories implements BridgeLogs {
     }
 
     /**
-     * Earlier formats stored absolute paths. In a restored backup, the queue is at the longest suffix that exists here.
+     * Corrects an absolute path of an earlier format after a backup was restored elsewhere. The queue is then at the
+     * longest suffix of that path that exists in the data directory.
      */
     private void relocate(Path stored, String bridge) {
         for (int i = 0; i < stored.getNameCount() && !stored.startsWith(dataDir); i++) {
@@ -113,7 +115,10 @@ public final class BridgeDirectories implements BridgeLogs {
         return Set.copyOf(known.values());
     }
 
-    /** Whether a crash or an I/O error came between the rename of this directory and the update of its marker. */
+    /**
+     * Whether the directory of a renamed bridge was moved, but a crash or an I/O error prevented the update of its
+     * marker file.
+     */
     private boolean isHalfAdopted(Path former) {
         QueueLayout before = new QueueLayout(former, disk);
         return Files.notExists(former)
@@ -124,7 +129,7 @@ public final class BridgeDirectories implements BridgeLogs {
 
     private boolean hasMarkerOf(Path directory, QueueLayout former) {
         try {
-            // A bridge shares its marker with the queues that it has set aside.
+            // The queues that were set aside when a bridge was disabled have the same marker file as that bridge.
             QueueLayout layout = new QueueLayout(directory, disk);
             return layout.hasMarkerOf(former) && !layout.exists();
         } catch (StorageException e) {
@@ -196,7 +201,7 @@ public final class BridgeDirectories implements BridgeLogs {
     public synchronized void setAside(LogId root, String name) {
         Path from = directory(root);
         Path to = from.resolveSibling(name);
-        // Listed first, so that a crash cannot hide it.
+        // The new name is listed before the move, so that a crash cannot leave a directory that is not listed.
         update(next -> next.put(to, name));
         try {
             disk.move(from, to);
@@ -230,7 +235,10 @@ public final class BridgeDirectories implements BridgeLogs {
         return disk.usableBytes(directory(root));
     }
 
-    /** Memory changes only after the write, so that a failed change is retried and blocks no other bridge. */
+    /**
+     * Applies a change to the list. The list in memory changes only after the write, so that a failed change is retried
+     * and blocks no other bridge.
+     */
     private void update(Consumer<Map<Path, String>> change) {
         Map<Path, String> next = new TreeMap<>(known);
         change.accept(next);
@@ -271,7 +279,8 @@ public final class BridgeDirectories implements BridgeLogs {
                     .mapToLong(path -> path.toFile().length())
                     .sum();
         } catch (IOException | UncheckedIOException e) {
-            // Files come and go while a broker session drains into the orphan.
+            // Files may be created and deleted meanwhile, while the backlog of a broker session is being stored in the
+            // orphan.
             log.debug("Cannot measure {}", directory, e);
             return 0;
         }

@@ -45,7 +45,10 @@ public final class MigrationMarker {
         new VersionedProperties(VERSION, stored).write(catalog, FILE);
     }
 
-    /** Resuming needs an unchanged directory, and after a migration its messages would be duplicates. */
+    /**
+     * Fails if a migration has begun or is complete, so that the disk engine does not use the directory. Resuming needs
+     * an unchanged directory, and after a migration its messages would be duplicates.
+     */
     public void requireAbsent() {
         if (!stored.isEmpty()) {
             throw new StorageException(

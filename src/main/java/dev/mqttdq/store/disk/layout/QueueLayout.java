@@ -56,7 +56,10 @@ public final class QueueLayout {
     /** Marks a current generation that has each Sparkplug edge node in one partition. Earlier releases ignore it. */
     private static final String SPARKPLUG = "sparkplug";
 
-    /** The generations below this number were adopted when the bridge had a queue already. */
+    /**
+     * The generations below this number were adopted from another queue when the bridge had one already, so their
+     * messages may be older than some that it has sent.
+     */
     private static final String RECOVERED_BELOW = "recovered_below";
 
     private static final String DEAD = "dead";
@@ -81,7 +84,8 @@ public final class QueueLayout {
         this.unreadable = unreadable;
         this.disk = disk;
         this.directory = directory;
-        // A queue that is set aside keeps its marker, so that one rename is the whole change.
+        // A queue that was set aside for a disabled bridge keeps that bridge's marker file, so that setting it aside is
+        // a single atomic rename.
         String owner = OrphanQueue.originalName(String.valueOf(directory.getFileName()));
         this.mark = new DirectoryMarker(directory, "bridge " + owner, disk);
     }
@@ -117,7 +121,8 @@ public final class QueueLayout {
                 disk.createParent(directory);
                 disk.move(former, directory);
             }
-            // Otherwise a power failure could leave the new owner's marker under the old name, where nobody looks.
+            // The rename must be durable first. Otherwise a power failure could leave the new owner's marker under the
+            // old name, where it would never be found.
             disk.syncParent(directory);
             mark.takeOver(old.mark);
             if (old.exists()) {
@@ -132,7 +137,10 @@ public final class QueueLayout {
         return mark.names(other.mark);
     }
 
-    /** Newest first, so that a crash leaves only older generations, which belong before the moved ones. */
+    /**
+     * Moves all generations to the other queue, ahead of its own. The newest moves first, so that a crash leaves only
+     * older generations, which belong before the moved ones.
+     */
     private void moveInto(QueueLayout other) throws IOException {
         splitJournal();
         List<List<Path>> generations = new ArrayList<>(surplus());
@@ -184,7 +192,10 @@ public final class QueueLayout {
                 .count();
     }
 
-    /** Makes room before generation 1, where disk format 1 starts. Newest first, so that a crash keeps the order. */
+    /**
+     * Raises all generation numbers to make room for adopted ones, because disk format 1 starts at generation 1. The
+     * newest is renamed first, so that a crash keeps the order.
+     */
     private void renumber(int room) throws IOException {
         int shift = generation(read()) + room;
         write(partitions(), generation(read()) + shift);
@@ -208,7 +219,10 @@ public final class QueueLayout {
                 .orElse(generation(read()));
     }
 
-    /** Without the file, the current partitions still follow all earlier ones. */
+    /**
+     * Returns the number of the current generation. If the layout file is missing, that is the number after all earlier
+     * ones.
+     */
     private int generation(Properties layout) throws IOException {
         String stored = layout.getProperty("generation");
         return stored != null
@@ -233,12 +247,15 @@ public final class QueueLayout {
         prepare(partitions, false);
     }
 
-    /** Whether an earlier release has created several current partitions, which it filled by topic alone. */
+    /**
+     * Whether the messages of one Sparkplug edge node may be in several current partitions, because an earlier release
+     * has assigned them by topic alone.
+     */
     boolean spreadsEdgeNodes() {
         return exists() && partitions() > 1 && !read().containsKey(SPARKPLUG);
     }
 
-    /** Like {@link #prepare}, although the partition count stays. */
+    /** Starts a new generation, as {@link #prepare} does, but with the same partition count. */
     void beginGeneration() {
         prepare(partitions(), true);
     }
@@ -251,7 +268,7 @@ public final class QueueLayout {
             Properties layout = read();
             int generation = generation(layout);
             if (isTaken(generation)) {
-                // An interrupted change has used this number, and what is stored from now on has to follow.
+                // An interrupted change has used this number, and new messages must be published after that generation.
                 write(partitions(), ++generation);
             }
             if (!alwaysNew && Integer.toString(partitions).equals(layout.getProperty("partitions"))) {
@@ -266,7 +283,10 @@ public final class QueueLayout {
         }
     }
 
-    /** A shared journal names its partitions by their directories, so it must not outlast those. */
+    /**
+     * Moves the entries of a shared journal to the partitions' own journals. It identifies the partitions by their
+     * directory names, so it must be gone before those change.
+     */
     private void splitJournal() {
         new LeftoverJournal(directory, disk).split(unreadable);
     }

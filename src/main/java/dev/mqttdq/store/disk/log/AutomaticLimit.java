@@ -45,10 +45,15 @@ final class AutomaticLimit {
     private long guaranteedBytes;
     private boolean drops;
 
-    /** False for a queue that is set aside, and for an earlier generation of partitions. */
+    /**
+     * False for the queue of a disabled bridge, and for the partitions that are left from an earlier partition count.
+     */
     private boolean hasLimit;
 
-    /** False for the copies for a replay: they shrink as the backlog grows, so they need no share of the volume. */
+    /**
+     * False for the delivered messages that are kept for a replay. They shrink as the backlog grows, so they need no
+     * share of the volume.
+     */
     private boolean takesShare;
 
     private long floorBytes;
@@ -124,7 +129,11 @@ final class AutomaticLimit {
         pressure.update(member, usage);
     }
 
-    /** @param byFileSystem false if the service has refused it, to keep its reserve */
+    /**
+     * Reports that a write was refused for lack of space.
+     *
+     * @param byFileSystem false if the service itself has refused it, to keep its reserve
+     */
     void writeRefused(long bytes, boolean byFileSystem) {
         boolean hasRoom = measure.get().spareBytes() > 0;
         pressure.writeRefused(bytes, byFileSystem && hasRoom);
@@ -162,7 +171,7 @@ final class AutomaticLimit {
 
     /**
      * Measures the free space and updates the limit. A stale measurement must never cause a drop, so only a log that is
-     * far below its floor may skip one.
+     * far below its floor may skip measuring.
      */
     void check() {
         boolean isSmall = files.diskShare() <= floorBytes / 2;

@@ -8,15 +8,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets one log of a volume compress at a time, which bounds the processor time, the memory and the temporary files.
- * Each volume has its own slot, so that one that hangs does not stop the others. Thread-safe.
+ * Lets only one log of a volume compress at a time, which bounds the processor time, the memory and the temporary
+ * files. That log holds the volume's <i>slot</i>. Each volume has its own, so that a hung volume does not stop the
+ * others. Thread-safe.
  */
 final class CompressionSlots {
 
     private final Map<String, Compressor> holders = new HashMap<>();
     private final Set<Compressor> waiting = new LinkedHashSet<>();
 
-    /** If the slot is taken, the compressor is woken up when it is released. */
+    /** Returns whether the slot is free. If not, the compressor is woken up when it is released. */
     synchronized boolean isFreeOrWait(String volume, Compressor compressor) {
         if (holders.containsKey(volume)) {
             waiting.add(compressor);

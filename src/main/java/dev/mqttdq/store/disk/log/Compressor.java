@@ -79,7 +79,10 @@ final class Compressor {
         return enabled && segments.nextToCompress() != null && !isPaused() && slots.isFreeOrWait(volume, this);
     }
 
-    /** No timer ends the pause: compression matters only to a log that receives appends, and those wake it. */
+    /**
+     * Whether the back-off after a failure is running. It needs no timer: compression matters only to a log that
+     * receives appends, and each append checks again.
+     */
     private boolean isPaused() {
         return Math.abs(clock.millis() - failedAtMillis) < pauseMillis;
     }

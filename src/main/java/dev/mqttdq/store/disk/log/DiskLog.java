@@ -32,15 +32,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores one partition in a directory: its messages in {@link Segments}, and its small batches and settlements in a
- * {@link PartitionJournal}. It also decides when to delete, compact or compress segments. Writes block the partition's
- * thread and return completed futures. Belongs to the partition's thread.
+ * {@link PartitionJournal}. A <i>settlement</i> records that a message was delivered or dropped, and a segment whose
+ * messages are all settled is <i>consumed</i>. This class also decides when to delete, compact or compress segments.
+ * Writes block the partition's thread and return completed futures. Belongs to the partition's thread.
  */
 final class DiskLog implements PartitionLog {
 
     /**
-     * Fits into MVStore's write buffer of 1 MB, with the journal's records. A larger batch saves fsyncs, but doubles
-     * the processor time of storing: {@code Segment.append} discards a grown buffer to save memory, so each such batch
-     * grows a new one.
+     * The maximum batch on a fast device. Together with the journal's records, it fits into MVStore's write buffer of 1
+     * MB. A larger batch saves fsyncs, but doubles the processor time of storing: {@code Segment.append} discards a
+     * grown buffer to save memory, so each such batch grows a new one.
      */
     private static final long FAST_DEVICE_BATCH_BYTES = 768 * 1024;
 
@@ -50,7 +51,7 @@ final class DiskLog implements PartitionLog {
     /** Bounds one compaction step, during which appends wait. */
     private static final long COMPACTED_BYTES = 8L * 1024 * 1024;
 
-    /** A plain bridge is compacted once its settled records take the space of this many segments. */
+    /** The log of a bridge without keys is compacted once its settled records take the space of this many segments. */
     private static final int PINNED_SEGMENTS = 2;
 
     /** The maximum disk space that a batch needs beyond its records. */
@@ -170,7 +171,8 @@ final class DiskLog implements PartitionLog {
         if (share != null) {
             return share.join(journalBytes(), wakeUp);
         }
-        // Message queues, dead letters, kept copies and former partitions each have their own journal.
+        // Message queues, dead letters, copies for a replay, and the partitions of an earlier partition count each have
+        // their own journal.
         return new JournalFile(directory.journal(), directory.disk(), journalBytes(), JournalFile.Linger.NONE, clock)
                 .join(0, () -> {});
     }
@@ -332,7 +334,10 @@ final class DiskLog implements PartitionLog {
         }
     }
 
-    /** Records missing from a salvaged segment are reported when they are read. */
+    /**
+     * Salvages the segment that holds an offset. If any record is intact, it returns an empty range: the caller reads
+     * again, and finds the missing records one gap at a time.
+     */
     private Lost repair(long offset) {
         segments.abandonTail();
         Segment damaged = segments.segment(offset);
@@ -404,7 +409,10 @@ final class DiskLog implements PartitionLog {
                 || compressor.canStepOrWait();
     }
 
-    /** Whether all kept copies are settled, but the active segment or the journal may still contain them. */
+    /**
+     * Whether all copies for a replay are settled, but the active segment or the journal may still contain their
+     * payloads.
+     */
     private boolean isErasureDue() {
         return settings.use() == PartitionSettings.Use.KEPT_COPIES
                 && segments.totals().messages() == 0
@@ -412,8 +420,8 @@ final class DiskLog implements PartitionLog {
     }
 
     /**
-     * A plain bridge settles almost in order, so deleting whole segments is enough. It is compacted only if a few
-     * unsettled messages, such as those of a rejected topic, keep many segments from being deleted.
+     * A bridge without keys settles almost in order, so deleting whole segments is enough. It is compacted only if a
+     * few unsettled messages, such as those of a rejected topic, keep many segments from being deleted.
      */
     private boolean isCompactionDue() {
         if (settings.use() != PartitionSettings.Use.BRIDGE && settings.use() != PartitionSettings.Use.KEPT_COPIES) {

@@ -141,7 +141,8 @@ public final class DiskLogStore implements LogStore {
         }
         directory.mark().requireNobodyElse();
         try (DirectoryLock held = DirectoryLock.acquire(partition, disk, ConcurrentHashMap.newKeySet())) {
-            // Sorted by name, so the segments are deleted before the record of their settlements.
+            // The files are sorted by name, so the segments are deleted before the file that says which of their
+            // messages are settled.
             directory.files().forEach(directory::delete);
         }
         directory.mark().remove();

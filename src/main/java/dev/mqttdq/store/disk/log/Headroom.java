@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.time.InstantSource;
 
 /**
- * Refuses appends on a nearly full volume, the largest backlog first, so that bridges with a working remote can still
- * store. Beyond the disk's reserve, a log must leave as many bytes free as its backlog has, up to the headroom. Many
- * small backlogs could still use it all, so a log that delivers nothing must leave more. Belongs to the partition's
- * thread.
+ * Refuses appends on a nearly full volume, first those of the largest backlog, so that bridges with a working remote
+ * can still store. In addition to the disk's reserve, a log must leave as many bytes free as its backlog has, up to a
+ * maximum, the <i>headroom</i>. Many small backlogs could still use all of it, so a log that delivers nothing must
+ * leave more. Belongs to the partition's thread.
  */
 final class Headroom {
 
@@ -18,8 +18,8 @@ final class Headroom {
     private static final int RESERVES = 4;
 
     /**
-     * After {@link #STALLED_MILLIS} without a settlement, a log must leave 16 times its backlog free, but for this rule
-     * at most a sixteenth of the headroom (4 MB).
+     * After {@link #STALLED_MILLIS} without a delivered or dropped message, a log must leave 16 times its backlog free.
+     * This rule demands at most a sixteenth of the headroom (4 MB).
      */
     private static final int STALLED_DIVISOR = 16;
 
@@ -41,7 +41,7 @@ final class Headroom {
         return (1 + RESERVES) * reserveBytes;
     }
 
-    /** A message was settled. */
+    /** Records that a message was delivered or dropped. */
     void progressed() {
         progressed = true;
     }

@@ -42,7 +42,10 @@ final class JournalRecovery {
         this.recordedEnd = recordedEnd;
     }
 
-    /** The offset before which missing records were certainly acknowledged, according to the journal. */
+    /**
+     * Returns the offset after the journal's last record. A missing record before it had certainly been acknowledged as
+     * stored.
+     */
     long endOffset() {
         return records.isEmpty() ? 0 : records.lastKey() + 1;
     }

@@ -16,7 +16,10 @@ final class OpenFileBudget {
         this.capacity = capacity;
     }
 
-    /** Idle logs get at most half of the capacity, so that busy ones always find some. */
+    /**
+     * Returns whether this log may keep its files open. Idle logs get at most half of the capacity, so that some is
+     * always left for busy ones.
+     */
     synchronized boolean retain(DiskLog log, boolean idle) {
         holders.remove(log);
         return holders.size() < (idle ? capacity / 2 : capacity) && holders.add(log);

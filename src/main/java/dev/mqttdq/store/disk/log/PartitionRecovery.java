@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * reports missing records. Of an intact segment it reads only the first and last entry, and what was written after the
  * last checkpoint.
  *
- * <p>The expected offsets follow from the file names and from the last end that a checkpoint recorded. Later records
+ * <p>A <i>checkpoint</i> records which messages are <i>settled</i>, which means delivered or dropped, and the end
+ * offset of the log. The expected offsets follow from the file names and from the last such end offset. Later records
  * that a clean truncation removed from the last file cannot be detected.
  */
 final class PartitionRecovery {
@@ -47,7 +48,7 @@ final class PartitionRecovery {
     private boolean settledKnown;
     private long recordedEnd;
 
-    /** The records before this offset were acknowledged. */
+    /** The records before this offset were acknowledged as stored, so a missing one is a loss and not a torn write. */
     private long acknowledgedEnd;
 
     /** The journal's records, until the segments are open. */
@@ -210,13 +211,18 @@ final class PartitionRecovery {
         return Math.max(end, named.coversTo());
     }
 
-    /** A power failure can leave an index without some of its records. */
+    /**
+     * Whether records after the last checkpoint are damaged. A power failure can leave a segment's index without some
+     * of its records.
+     */
     private boolean isTorn(Segment segment) {
         long from = Math.max(recordedEnd, segment.firstOffset());
         return salvage.firstDamaged(segment, from, segment.endOffset()) < segment.endOffset();
     }
 
     /**
+     * Scans a damaged segment, and replaces it with a copy of its intact records.
+     *
      * @param active whether a power failure may have torn its last commit
      * @param harmless true to report the damage only if a record is missing
      */
@@ -320,7 +326,10 @@ final class PartitionRecovery {
         }
     }
 
-    /** Records that are in no file count as lost, unless it is unknown whether they were settled. */
+    /**
+     * Marks records that are in no file as settled. They count as lost, unless the checkpoint is missing and they may
+     * have been settled before.
+     */
     private void miss(long from, long to) {
         if (settledKnown) {
             lose(settled.add(from, to));

@@ -15,8 +15,8 @@ final class UnfreedSpace {
     private static final long PATIENCE_MILLIS = Duration.ofMinutes(1).toMillis();
 
     /**
-     * A smaller part of the space is taken for the normal fluctuation of a volume. The part is small, because a file
-     * system that compresses frees less than the size of a file.
+     * Space counts as freed only if more than this fraction of it is; a smaller change is the normal fluctuation of a
+     * volume. The fraction is small, because a file system that compresses frees less than the size of a file.
      */
     private static final int NOTICEABLE_DIVISOR = 10;
 

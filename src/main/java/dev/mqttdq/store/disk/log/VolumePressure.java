@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Divides a volume among its logs. Each log with an automatic limit has a <em>floor</em>, below which it drops nothing.
  * When the volume is nearly full, whoever has filled it, the logs above their floor <em>give way</em> by dropping their
- * oldest messages: dead letters first, then queues that were set aside, then the largest backlog. They drop one segment
- * at a time, and the volume is measured again in between, so that no more is dropped than necessary; see also
+ * oldest messages: dead letters first, then the queues of disabled bridges, then the largest backlog. They drop one
+ * segment at a time, and the volume is measured again in between, so that no more is dropped than necessary; see also
  * {@link UnfreedSpace}. Thread-safe.
  */
 final class VolumePressure {
@@ -47,7 +47,10 @@ final class VolumePressure {
 
         static final Usage NONE = new Usage(Growth.NONE, 0, 0, 0);
 
-        /** Only a whole segment frees space, and the newest always stays. */
+        /**
+         * Whether the log can drop its oldest segment and stay at or above the floor. Only deleting a whole segment
+         * frees space, and the newest always stays.
+         */
         boolean canShrinkTo(long floorBytes) {
             return oldestBytes > 0 && bytes - oldestBytes >= Math.max(1, floorBytes);
         }
@@ -127,7 +130,10 @@ final class VolumePressure {
         unfreedAt = directory;
     }
 
-    /** The space that the limits go by: with what is about to be freed, and without what a quota withholds. */
+    /**
+     * Returns the space on which the limits are based. It counts deleted segments as already freed, and reports no free
+     * space while a quota refuses writes.
+     */
     synchronized VolumeSpace effective(VolumeSpace measured) {
         unfreed.measured(measured);
         if (!unfreed.isOverdue()) {
@@ -162,7 +168,10 @@ final class VolumePressure {
         return Math.min(maxFloorBytes, floor);
     }
 
-    /** Shares three quarters of the volume equally. What a smaller log does not use goes to the larger ones. */
+    /**
+     * Returns the share of one large log if three quarters of the volume are divided equally. What a smaller log does
+     * not use goes to the larger ones.
+     */
     private long shareBytes(VolumeSpace space) {
         if (space.totalBytes() == 0) {
             return Long.MAX_VALUE;
@@ -217,7 +226,7 @@ final class VolumePressure {
         return true;
     }
 
-    /** The segment is deleted. */
+    /** Records that the log has deleted its segment, so that the next one can give way. */
     synchronized void gaveWay(Member member) {
         member.givingWay = false;
     }
@@ -247,7 +256,7 @@ final class VolumePressure {
     private Optional<Member> next(VolumeSpace space) {
         long share = shareBytes(space);
         Optional<Member> backlog = largestAboveFloor(Growth.BACKLOG, space, share);
-        // A queue that is set aside is cut only if other messages would otherwise be dropped or refused.
+        // The queue of a disabled bridge loses messages only if other messages would otherwise be dropped or refused.
         boolean isNeeded = backlog.isPresent() || (wasWriteRefused() && endangersWrites(space));
         Optional<Member> setAside =
                 isNeeded ? largest(Growth.SET_ASIDE, usage -> usage.canShrinkTo(0)) : Optional.empty();

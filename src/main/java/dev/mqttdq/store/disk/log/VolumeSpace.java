@@ -11,7 +11,7 @@ import java.nio.file.Path;
  */
 record VolumeSpace(long freeBytes, long totalBytes, long reserveBytes) {
 
-    /** Logs grow beyond their floors while this fraction of the volume is free. */
+    /** Logs may grow beyond their guaranteed sizes while this fraction of the volume is free. */
     static final int KEPT_FREE_DIVISOR = 4;
 
     static VolumeSpace of(Disk disk, Path directory) {
@@ -25,12 +25,18 @@ record VolumeSpace(long freeBytes, long totalBytes, long reserveBytes) {
         return freeBytes - totalBytes / divisor;
     }
 
-    /** How much the logs may still grow beyond their floors; negative if less than a quarter of the volume is free. */
+    /**
+     * How much the logs may still grow beyond their guaranteed sizes; negative if less than a quarter of the volume is
+     * free.
+     */
     long spareBytes() {
         return freeBytesAbove(KEPT_FREE_DIVISOR);
     }
 
-    /** Unlike the free space, this also changes while other programs use the blocks that are reserved for root. */
+    /**
+     * Returns the used space. Unlike the free space, it also changes while other programs use the blocks that are
+     * reserved for root.
+     */
     long usedBytes() {
         return totalBytes - freeBytes;
     }

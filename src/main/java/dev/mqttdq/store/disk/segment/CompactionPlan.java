@@ -5,15 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the segments to compact: those with less than an eighth of live records, or less than half if that also holds
- * for all segments together. The files therefore take at most about twice the live size, and a log that is consumed in
- * order is rarely compacted. A compaction always frees more than it writes.
+ * Chooses the segments to compact. A record is <i>live</i> until its message is delivered or dropped. A segment is
+ * compacted if less than an eighth of it is live, or less than half if that also holds for all segments together. The
+ * files therefore take at most about twice the live size, and a log that is consumed in order is rarely compacted. A
+ * compaction always frees more than it writes.
  *
  * <p>Adjacent segments are merged, to avoid many small files.
  */
 public final class CompactionPlan {
 
-    /** The maximum overhead of a record whose neighbours are settled. */
+    /** The maximum overhead of a live record whose neighbours are not live. */
     static final int RECORD_BYTES = 64;
     /** The maximum overhead of a file. */
     private static final int FILE_BYTES = 64 * 1024;
@@ -30,7 +31,7 @@ public final class CompactionPlan {
      */
     public record Fill(long from, long to, Totals left, long rewrittenBytes, boolean compressed) {
 
-        /** Of uncompressed segments. */
+        /** Creates the fill of uncompressed segments. */
         Fill(long from, long to, Totals left) {
             this(from, to, left, left.bytes() + left.messages() * RECORD_BYTES, false);
         }
@@ -72,7 +73,7 @@ public final class CompactionPlan {
     /**
      * Chooses the segments whose compaction frees the most space.
      *
-     * @param fills all sealed segments, in order
+     * @param fills all segments that accept no more appends, in order
      * @param maxBytes the maximum size to copy in one step, unless a single segment exceeds it
      * @return null if no compaction is worthwhile
      */

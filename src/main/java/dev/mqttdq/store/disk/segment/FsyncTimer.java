@@ -2,7 +2,10 @@ package dev.mqttdq.store.disk.segment;
 
 import java.time.InstantSource;
 
-/** Tells slow flash from a fast device by the fsyncs of a partition's segments. Owned by the partition's thread. */
+/**
+ * Distinguishes slow flash storage from a fast device by timing the fsyncs of a partition's segments. Owned by the
+ * partition's thread.
+ */
 final class FsyncTimer {
 
     private static final long SLOW_MILLIS = 20;
@@ -20,7 +23,7 @@ final class FsyncTimer {
         slowInARow = clock.millis() - start >= SLOW_MILLIS ? Math.min(2, slowInARow + 1) : 0;
     }
 
-    /** A single long fsync may only have waited for the garbage collector. */
+    /** Whether the last two fsyncs were slow. A single slow one may only have been delayed by the garbage collector. */
     boolean isSlow() {
         return slowInARow == 2;
     }

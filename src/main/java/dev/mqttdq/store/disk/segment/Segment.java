@@ -56,7 +56,10 @@ public final class Segment {
     /** The initial size of MVStore's write buffer. */
     private static final int WRITE_BUFFER_BYTES = 1024 * 1024;
 
-    /** What a run of records costs in a compressed file beyond its share, because a gap ends a block. */
+    /**
+     * The extra size in a compressed file of each <i>run</i>, a sequence of consecutive unsettled records, because a
+     * gap ends a block.
+     */
     private static final int RUN_BYTES = 512;
 
     private Path file;
@@ -69,7 +72,7 @@ public final class Segment {
     private long fileBytes;
     private Totals unsettled = Totals.NONE;
 
-    /** The runs of unsettled records; only kept up to date in a compressed segment. */
+    /** The number of runs of unsettled records; only kept up to date in a compressed segment. */
     private long runs;
 
     private boolean writable;
@@ -161,7 +164,7 @@ public final class Segment {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, file + " contains offsets that do not match its name");
         }
-        // One process writes only one format, so the first block tells.
+        // A file has only one format, so its first block shows whether a newer version wrote it.
         StorageException newer =
                 first.decompress().collectIntact(first.firstOffset(), first.firstOffset() + 1, new HashMap<>());
         if (newer != null) {
@@ -230,7 +233,10 @@ public final class Segment {
         return fileBytes;
     }
 
-    /** Returns the segment's unsettled records, as last counted. */
+    /**
+     * Returns the totals of the <i>unsettled</i> records, whose messages are neither delivered nor dropped, as last
+     * counted.
+     */
     Totals unsettled() {
         return unsettled;
     }
@@ -245,7 +251,10 @@ public final class Segment {
         unsettled = new Totals(messages, bytes, fileBytes, share, messages > 0 ? 1 : 0);
     }
 
-    /** Short runs hardly compress, so deleting every other record frees nothing. */
+    /**
+     * Estimates the size of a compressed file after a compaction if its unsettled records are scattered. Short runs
+     * hardly compress, so deleting every other record frees nothing.
+     */
     private long scatteredShare(long messages, long bytes, long share, SettledOffsets settled) {
         long uncompressed = bytes + messages * CompactionPlan.RECORD_BYTES;
         long rewritten = Math.min(uncompressed, share + (runs - 1) * RUN_BYTES);
@@ -275,7 +284,8 @@ public final class Segment {
             messages += to - from;
             runs++;
             if (from <= presentFrom && scanned == null) {
-                // Spares a start from opening each file of a long backlog twice.
+                // The position is known without a read, which saves the start from opening each file of a long backlog
+                // twice.
                 bytes -= startPosition;
             } else {
                 block = blockAt(from, block);
@@ -364,7 +374,10 @@ public final class Segment {
         }
     }
 
-    /** A cursor reads each page once, which matters without a page cache. */
+    /**
+     * Returns the last block that begins at or before the offset. It uses a cursor, which reads each page only once;
+     * that matters without a page cache.
+     */
     private static @Nullable StoredBlock floorBlock(MVMap<Long, StoredBlock> map, long offset) {
         Cursor<Long, StoredBlock> backwards = map.cursor(2 * offset, null, true);
         while (backwards.hasNext()) {

@@ -10,18 +10,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Rewrites one sealed segment into a smaller file, in steps between which the partition does its other work. The new
- * file has full, compressed blocks, and lacks the overhead of small commits. Nothing is written until a sample has
- * shown that this saves a quarter. Belongs to the partition's thread.
+ * Rewrites one segment that accepts no more appends into a smaller file, in steps between which the partition does its
+ * other work. The new file has full, compressed blocks, and lacks the overhead of small commits. Nothing is written
+ * until a sample has shown that this saves a quarter. Belongs to the partition's thread.
  */
 public final class SegmentCompression implements AutoCloseable {
 
-    /** Appends wait for a step, which takes a few milliseconds. */
+    /** The bytes that one step copies. Appends wait for the step, which takes a few milliseconds. */
     private static final long STEP_BYTES = 256 * 1024;
 
     private static final long SAMPLE_BYTES = 1024 * 1024;
 
-    /** Deflating must shrink the records, and a rewrite the file, to this share of their size. */
+    /**
+     * Records are deflated only if that shrinks them to this share of their size, and the file is rewritten only if it
+     * shrinks to this share.
+     */
     private static final double MAX_SHARE = 0.75;
 
     /** Each commit adds about 8 KB to the file, and appends wait for its fsync. */
@@ -117,14 +120,14 @@ public final class SegmentCompression implements AutoCloseable {
         return !complete;
     }
 
-    /** Random payloads deflate slowly and by little, so their blocks are only filled. */
+    /** Starts again with full but uncompressed blocks, because random payloads deflate slowly and hardly shrink. */
     private void restartWithoutDeflating() {
         writer.close();
         nextOffset = source.firstOffset();
         writer = new SegmentWriter(file, directory.disk(), nextOffset, now, false);
     }
 
-    /** Reads single records, because only their sizes tell where the step ends. */
+    /** Copies the records of one step. It reads them one by one, because only their sizes show where the step ends. */
     private void copy(LiveRecords live) {
         long limit = copiedBytes + STEP_BYTES;
         while (nextOffset < endOffset && copiedBytes < limit && segments.isCompressible(source)) {
@@ -141,7 +144,8 @@ public final class SegmentCompression implements AutoCloseable {
     private void replaceSource() {
         Segment rewritten = writer.finish();
         if (rewritten != null) {
-            // After a crash, the records that the new file omits must not look lost.
+            // Save the settled offsets first. Otherwise recovery after a crash would report the records that the new
+            // file omits as lost.
             journal.save(segments.endOffset(), true);
             segments.replace(source.firstOffset(), endOffset, rewritten);
             segments.keepAsItIs(rewritten);

@@ -16,7 +16,10 @@ final class SegmentReaders {
 
     private static final int SEQUENTIAL_SEGMENTS = 2;
 
-    /** They hold about four times the size of the heap, and take about a twentieth of it. */
+    /**
+     * The number of open segments for scattered reads. Together they hold about four times the size of the heap on
+     * disk, and take about a twentieth of the heap.
+     */
     private static final int SCATTERED_SEGMENTS = Math.min(256, 4 * MemoryBudget.OF_PROCESS.openSegments());
 
     private static final int SCATTERED_BLOCKS = 32;

@@ -21,7 +21,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a partition in order: appends to the last, reads from all, and deletes those that are fully settled.
+ * The segments of a partition in order. It appends to the last, reads from all, and deletes those whose messages are
+ * all <em>settled</em>, which means delivered or dropped.
  *
  * <p>A small batch goes to the {@link PartitionJournal}, and stays in memory until later batches make a commit
  * worthwhile. A segment file therefore gets each block once. The <em>tail</em> is the active segment, a <em>sealed</em>
@@ -29,10 +30,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Segments {
 
-    /** A small file does not shrink by much, because each file has a fixed overhead. */
+    /** A smaller file is not compressed. It would not shrink by much, because each file has a fixed overhead. */
     private static final long MIN_COMPRESSED_FILE_BYTES = 48 * 1024;
 
-    /** A segment with fewer unsettled bytes is being drained, and will soon be deleted. */
+    /**
+     * A segment with a smaller share of unsettled bytes is not compressed. It is being drained, and will soon be
+     * deleted.
+     */
     private static final double MIN_COMPRESSED_SHARE = 0.9;
 
     private final PartitionDirectory directory;
@@ -126,7 +130,10 @@ public final class Segments {
                 .toList();
     }
 
-    /** The newest segment that is {@link #isCompressible}, because it stays longest; null if there is none. */
+    /**
+     * Returns the newest segment that is {@link #isCompressible}, because it will stay on disk longest; null if there
+     * is none.
+     */
     public @Nullable Segment nextToCompress() {
         Iterator<Segment> newestFirst =
                 compressionCandidates.descendingMap().values().iterator();
@@ -211,7 +218,8 @@ public final class Segments {
      * must be durable.
      */
     public void replace(long from, long to, Segment rewritten) {
-        // Counting may read nothing, and a file that cannot be read must not replace the only copy.
+        // Read a block to test the new file, which count() may not do. A file that cannot be read must not replace the
+        // only copy.
         rewritten.blockFrom(from);
         rewritten.count(settled);
         rewritten.moveTo(directory.segment(from, to));
@@ -321,7 +329,10 @@ public final class Segments {
         }
     }
 
-    /** At a low rate, messages are delivered long before the journal needs their pages, and so need no segment. */
+    /**
+     * Discards the records that only the journal has if all are settled and the journal will soon need their pages. At
+     * a low rate, messages are delivered long before that, and so never need a segment.
+     */
     private void discardSettledJournalOnly(boolean sync) {
         Segment delivered = journalOnly;
         if (delivered == null
@@ -330,9 +341,9 @@ public final class Segments {
                 || !journal.hasAgingBatches()) {
             return;
         }
-        // After a crash, the discarded records must not look lost.
+        // Save the settlements first. Otherwise recovery after a crash would report the discarded records as lost.
         journal.save(endOffset, sync);
-        // The active segment cannot continue behind a gap.
+        // The discarded records leave a gap, after which the active segment cannot continue.
         sealTail();
         remove(delivered);
         journalOnly = null;
@@ -485,7 +496,8 @@ public final class Segments {
                 readers.use(segment);
             }
             block = segment.blockFrom(offset);
-            // A block that reaches beyond its segment ends with records of a torn or failed commit.
+            // A block that reaches beyond its segment is not cached, because it ends with records of a torn or failed
+            // commit.
             if (block != null
                     && block.length() <= BlockBuilder.FULL_BYTES
                     && block.endOffset() <= segment.endOffset()) {
