@@ -92,8 +92,10 @@ class PackagesIT {
         String version = VersionTest.projectVersion();
         run(0, "git clone -q \"file://$(dirname \"$TARGET\")\" clone");
         String commit = run(0, "git -C clone rev-parse HEAD").substring(0, 7);
-        String documented =
-                ManualPage.read(Path.of("docs/install/systemd.md")).blocks("sh").get(0);
+        String documented = ManualPage.read(Path.of("docs/install/systemd-recipes.md"))
+                .section("Release files")
+                .blocks("sh")
+                .get(0);
         ProcessBuilder build = shell("cd clone\n" + documented);
         // Maven needs the user's settings and repository.
         build.environment().putAll(System.getenv());

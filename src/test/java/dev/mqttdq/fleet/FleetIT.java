@@ -38,8 +38,9 @@ class FleetIT {
 
     private final Mosquitto broker = Mosquitto.started();
     private final ManualPage page = new ManualPage(
-            Path.of("fleet.md"),
-            ManualPage.read(Path.of("docs/operations/fleet.md"))
+            Path.of("many-sites.md"),
+            ManualPage.read(Path.of("docs/operations/many-sites.md"))
+                    .section("Monitoring the fleet")
                     .text()
                     .replace("cloud.example.com", broker.host())
                     .replace("1883", "" + broker.port()));

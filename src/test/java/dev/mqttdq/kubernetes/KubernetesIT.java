@@ -295,7 +295,7 @@ class KubernetesIT {
             assertThat(guide.site.get(0, "/bridges").path("bridges"))
                     .extracting(bridge -> bridge.path("name").asString() + " "
                             + bridge.path("status").asString())
-                    .containsExactlyInAnyOrder("commands ok", "to-cloud ok");
+                    .containsExactlyInAnyOrder("alarms ok", "commands ok", "settings ok", "to-cloud ok");
             Shell.run(guide.site.helmTest());
             guide.assertSucceedsInThePod("mqtt-dq status");
             String volume = guide.site.kubectl("get pvc data-mqtt-dq-0 -o jsonpath={.spec.resources.requests.storage}");

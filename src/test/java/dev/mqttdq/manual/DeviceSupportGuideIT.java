@@ -26,9 +26,8 @@ class DeviceSupportGuideIT {
     void commandsWorkAsWritten(@TempDir Path directory) throws Exception {
         int port = Ports.free();
         int apiPort = Ports.free();
-        ManualPage written = ManualPage.read(Path.of("docs/queues/device-commands.md"));
-        ManualPage guide = new ManualPage(written.file(), written.text().replace("1884", "" + port));
-        ManualPage page = guide.section("Supporting a device");
+        ManualPage guide = withPort("docs/queues/device-commands.md", port);
+        ManualPage page = withPort("docs/queues/supporting-a-device.md", port);
         List<String> steps = page.blocks("sh");
         assertThat(steps).hasSize(6);
         Map<String, String> environment = Map.of(
@@ -61,5 +60,10 @@ class DeviceSupportGuideIT {
 
     private static String withoutTimes(String text) {
         return text.replaceAll("\\d{4}-\\S+Z", "TIME");
+    }
+
+    private static ManualPage withPort(String file, int port) {
+        ManualPage written = ManualPage.read(Path.of(file));
+        return new ManualPage(written.file(), written.text().replace("1884", "" + port));
     }
 }

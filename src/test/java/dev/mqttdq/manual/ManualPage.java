@@ -55,12 +55,6 @@ public record ManualPage(Path file, String text) {
         return new ManualPage(file, text.substring(start, end < 0 ? text.length() : end));
     }
 
-    /** The part that precedes a second-level heading. */
-    ManualPage before(String heading) {
-        return new ManualPage(
-                file, text.substring(0, text.indexOf(section(heading).text())));
-    }
-
     /** Targets of relative links, as paths from the project root with an optional anchor. */
     List<String> links() {
         return inProse(LINK)

@@ -117,6 +117,20 @@ class ManySitesIT {
     }
 
     @Test
+    void routePrintsWhatTheProductionGuideShows() throws IOException {
+        ManualPage page = ManualPage.read(Path.of("docs/production.md"));
+        Path file = Files.writeString(directory.resolve("bridges.conf"), production());
+
+        assertThat(page.blocks("sh").get(0).lines())
+                .map(command -> command.replace("/etc/mqtt-dq/bridges.conf", file.toString()))
+                .map(command -> Commands.run(
+                        Map.of("EMQXDQ_CLOUD_PASSWORD", "a", "EMQXDQ_LOCAL_PASSWORD", "b"),
+                        command.substring("mqtt-dq ".length()).split(" ")))
+                .flatMap(output -> output.lines().toList())
+                .isEqualTo(page.blocks("text").get(0).lines().toList());
+    }
+
+    @Test
     void theFilesOfBothGuidesPassAStrictCheck() throws IOException {
         List<String> files = new ArrayList<>(guide.blocks("hocon"));
         files.add(production());

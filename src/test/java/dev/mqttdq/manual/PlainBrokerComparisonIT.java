@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PlainBrokerComparisonIT {
 
     private static final ManualPage GUIDE = ManualPage.read(Path.of("docs/queues/device-commands.md"));
-    private static final ManualPage RULES = ManualPage.read(Path.of("docs/reference/device-behaviour.md"));
+    private static final ManualPage RULES = GUIDE.section("Differences from a plain broker");
     private static final String USUAL = "3 persistent cmd/#";
     private static final int OUTAGE_SECONDS = 70;
 

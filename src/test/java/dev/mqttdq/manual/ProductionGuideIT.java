@@ -63,7 +63,7 @@ class ProductionGuideIT {
     void theChecklistAndTheRestartTestPassWithTheDocumentedAcls() throws Exception {
         CertificateAuthority authority = CertificateAuthority.create(directory, "ca");
         String[] steps = ManualPage.read(Path.of("docs/install/systemd.md"))
-                .section("Test a restart")
+                .section("4. Test a restart")
                 .blocks("sh")
                 .get(0)
                 .split("systemctl (stop|start) mqtt-dq\n", -1);

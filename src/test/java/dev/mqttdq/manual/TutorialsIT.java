@@ -250,7 +250,7 @@ class TutorialsIT {
         try (Mosquitto broker = Mosquitto.started();
                 UserShell shell = shell()) {
             ports.put("1883", broker.port());
-            ManualPage page = withFreePorts("docs/queues/device-commands.md").before("Supporting a device");
+            ManualPage page = withFreePorts("docs/queues/device-commands.md");
             List<String> steps = page.blocks("sh");
             assertThat(steps).hasSize(5);
             Files.writeString(directory.resolve("pump.c"), page.blocks("c").get(0));
