@@ -62,14 +62,17 @@ final class ConfigurationDocuments {
                     "watch_drops",
                     "unsubscribe_delay"));
 
+    /** Settings that are only accepted. The page lists them in one line, and not in its tables. */
+    static final Set<String> WITHOUT_EFFECT = Set.of("bridges.topic_interval_by", "queues.find_queue_retry_interval");
+
     /** The defaults that depend on other settings or on the site, in words, unless the declared one serves. */
     static final Map<String, String> DERIVED_DEFAULTS = Map.ofEntries(
             Map.entry("bridges.proto_ver", "the remote's"),
             Map.entry("bridges.proto_fallback", "`true` if both `proto_ver` are unset"),
             Map.entry("bridges.clientid_prefix", "the remote's, then `<name>-`"),
             Map.entry("bridges.keepalive_s", "the remote's"),
-            Map.entry("bridges.pool_size", "`4`; `1` for commands"),
-            Map.entry("bridges.buffer_pool_size", "`4`; `1` for commands"),
+            Map.entry("bridges.pool_size", "`4`; `1` with `remote = local`"),
+            Map.entry("bridges.buffer_pool_size", "`4`; `1` with `remote = local`"),
             Map.entry("remotes.clientid_prefix", "`dq-<site ID>-`"),
             Map.entry("remotes.session_expiry_s", "`1209600`; `86400` in a cluster"),
             Map.entry("bridges.batch.receipts", "required with `batch.topic`"),
@@ -77,9 +80,7 @@ final class ConfigurationDocuments {
             Map.entry("local.profile", "by the host"),
             Map.entry("local.clientid_prefix", "`dq-<site ID>-`"),
             Map.entry("local.session_expiry_s", "`1209600`; `86400` in a cluster"),
-            Map.entry(
-                    "queues.declare.dead_letter_limits",
-                    "`true` for a regular queue without a written retention or limit"),
+            Map.entry("queues.declare.dead_letter_limits", "`true` for a regular queue without a retention or limit"),
             Map.entry("local.watch_drops", "`true`"),
             Map.entry("queues.declare.is_lastvalue", "`false`; `true` with `key_expression`"));
 
@@ -205,6 +206,7 @@ final class ConfigurationDocuments {
                 : List.of();
         section.fields().entrySet().stream()
                 .filter(field -> markerOf(name, field.getKey()).equals(marker))
+                .filter(field -> !WITHOUT_EFFECT.contains(name + "." + field.getKey()))
                 .map(field -> row(name, field.getKey(), field.getValue()))
                 .filter(row -> !base.contains(row))
                 .forEach(table::append);

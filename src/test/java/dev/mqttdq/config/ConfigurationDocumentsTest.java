@@ -28,6 +28,8 @@ class ConfigurationDocumentsTest {
                 .allSatisfy(section -> assertThat(page).contains("<!-- fields: " + section + " -->"));
         assertThat(ConfigurationDocuments.SUBTABLES.keySet())
                 .allSatisfy(marker -> assertThat(page).contains("<!-- fields: " + marker + " -->"));
+        assertThat(ConfigurationDocuments.WITHOUT_EFFECT)
+                .allSatisfy(key -> assertThat(page).contains(key.substring(key.indexOf('.') + 1)));
     }
 
     @Test

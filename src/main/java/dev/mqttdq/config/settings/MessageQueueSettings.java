@@ -32,8 +32,9 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param groupLevels Number of leading topic levels that form a message's group. One message per group is in flight at
  *     a time. 0 disables groups. With {@code consumers = devices}, the default is the level of the filter's only
  *     {@code +}.
- * @param retention Messages older than this are removed; see {@code dead_letter_limits}. The default deletes nothing:
- *     its messages become dead letters, and in a last-value queue it applies only while the key index is full.
+ * @param retention Messages older than this are removed; see {@code dead_letter_limits}. If it is not set, they become
+ *     dead letters, whose oldest are deleted at {@code dead_letter_bytes}. A last-value queue then keeps its messages
+ *     unless its key index is full.
  * @param dispatchStrategy How to choose among consumers with free capacity.
  * @param topicForm Topic of deliveries: {@code original}, or {@code queue} to match the {@code $queue/…} subscription,
  *     for clients that select a callback by topic.
@@ -54,7 +55,7 @@ import org.springframework.boot.context.properties.bind.Name;
  * @param deadLetterQueue Queue that receives dead letters. If it is unset or unavailable, they are kept with this
  *     queue.
  * @param deadLetterLimits Whether messages removed by {@code limits} or {@code data_retention_period} are
- *     dead-lettered. The default is {@code true} for a regular queue that sets neither and is no outcome queue.
+ *     dead-lettered. It is off by default if either is set, and in a last-value or outcome queue.
  * @param writtenDeadLetterBytes Maximum total size of dead letters. At the limit, the oldest are dropped. 0 keeps none.
  *     {@code auto} follows the free space, and keeps at least 64 MB. On Kafka it is 64 MB.
  * @param outcomeQueue Queue that receives a record for each message that leaves this one: whether it was acknowledged,
