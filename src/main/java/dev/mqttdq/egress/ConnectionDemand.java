@@ -30,7 +30,7 @@ final class ConnectionDemand {
     }
 
     /**
-     * Begins an attempt, and returns whether it joins the shared connection.
+     * Begins a connection attempt, and returns whether it joins the shared connection.
      *
      * @param isolated whether the connector needs its own connection regardless of its backlog
      */
@@ -66,7 +66,8 @@ final class ConnectionDemand {
     }
 
     /**
-     * The remote may limit the number of connections, so the connector shares again and waits longer for its next try.
+     * Records a failed attempt. The remote may limit the number of connections, so the connector returns to the shared
+     * one, and needs a longer backlog before it tries its own again.
      */
     void connectFailed() {
         if (wantsOwn && !shared) {

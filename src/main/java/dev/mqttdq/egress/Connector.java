@@ -33,9 +33,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.Assert;
 
 /**
- * Publishes some partitions through one connection, at least once and in order per topic. It manages the connection and
- * its {@link ConnectorState}, and the {@link Sender} moves the messages. Messages that are in flight when the
- * connection closes are read from disk again, unless the session is resumed.
+ * Publishes some of a bridge's partitions through one connection, at least once and in order per topic. It manages the
+ * connection and its {@link ConnectorState}, and the {@link Sender} moves the messages. Messages that are in flight
+ * when the connection closes are read from disk again, unless the session is resumed. A <i>hang-up</i> is a close while
+ * a suspected poison message is alone in flight.
  *
  * <p>Belongs to a loop on the connection's I/O thread. Any thread may call {@link #snapshot}, {@link #flowStats},
  * {@link #untilNextAttempt} and {@link #lastProgressNanos}.
@@ -64,7 +65,10 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
     private ConnectorState state = ConnectorState.STOPPED;
     private boolean paused;
 
-    /** The total wait for the {@code SendGate} since the link last worked in both directions. */
+    /**
+     * The total time that the connector has waited for the {@code SendGate}, which delays publishing until replies can
+     * be received. It is reset when the link works in both directions.
+     */
     private long gatedNanos;
 
     private @Nullable PublishingConnection connection;
@@ -122,7 +126,10 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
                         .with(options));
     }
 
-    /** A large message that needs a longer timeout must not lengthen that of the other connectors. */
+    /**
+     * Whether a large message has timed out, so that the connection must assume a slower link. That must not lengthen
+     * the timeouts of the other connectors on a shared connection.
+     */
     private boolean needsOwnConnection() {
         return sender.minBytesPerSecond() < ConnectionOptions.DEFAULT.minBytesPerSecond();
     }
@@ -153,7 +160,10 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         }
     }
 
-    /** A former partition holds back fewer topics, or is gone. */
+    /**
+     * Resumes the topics that waited for a former partition, one that is left from an earlier partition count. Call it
+     * when such a partition holds back fewer topics, or is gone.
+     */
     void formerPartitionsChanged() {
         feeds.formerPartitionsChanged();
         pump();
@@ -166,7 +176,10 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         pump();
     }
 
-    /** Keeps the connection, but returns the backlog to the disk, where an operator can delete it. */
+    /**
+     * Pauses or resumes sending. A pause keeps the connection, but returns the messages that were read ahead to the
+     * store, where an operator can delete them.
+     */
     void pause(boolean paused) {
         this.paused = paused;
         context.hangUps().pause(paused, now());
@@ -212,7 +225,10 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         }
     }
 
-    /** With nothing in flight, the change of connection can neither duplicate nor reorder a message. */
+    /**
+     * Reconnects once nothing is in flight, so that the change of connection can neither duplicate nor reorder a
+     * message.
+     */
     private void reconnectWhenIdle(Runnable reconnect) {
         enter(ConnectorState.ROTATING);
         whenIdle(() -> {

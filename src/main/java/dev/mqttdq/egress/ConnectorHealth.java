@@ -20,7 +20,10 @@ final class ConnectorHealth {
             new DeliveryProblem(Cause.NOT_CONNECTED_YET, "not connected yet");
     private @Nullable String server;
     private long connections;
-    /** True while the connector switches between the shared connection and its own. That is no outage or reconnect. */
+    /**
+     * True while the connector switches between the shared connection and its own. That counts neither as an outage nor
+     * as a reconnect.
+     */
     private boolean moving;
 
     ConnectorHealth(int index, SupervisedConnection supervisor, Sender<?> sender) {
@@ -37,7 +40,10 @@ final class ConnectorHealth {
         moving = true;
     }
 
-    /** Returns whether this only completes a move, to the same server. */
+    /**
+     * Records a connect. Returns whether it only completes a switch between the shared connection and the connector's
+     * own, to the same server.
+     */
     boolean connected(String server) {
         boolean moved = moving && server.equals(this.server);
         this.server = server;

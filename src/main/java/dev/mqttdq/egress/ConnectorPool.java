@@ -61,7 +61,10 @@ public final class ConnectorPool {
     private final AtomicBoolean stopping = new AtomicBoolean();
 
     /**
-     * @param generations the partitions by index: those of earlier generations, oldest first, then the current ones
+     * Creates the connectors, and distributes the partitions among them.
+     *
+     * @param generations the partitions by index, grouped by generation: first the <i>former</i> ones, which are left
+     *     from earlier partition counts, oldest first, then the current ones
      * @param outbound the start of the outbound flow, which ends at a {@code RemotePublisher} with a
      *     {@link dev.mqttdq.egress.retry.RetryAdvice}
      */
@@ -72,7 +75,8 @@ public final class ConnectorPool {
             MessageChannel outbound,
             SendingContext sending) {
         this.settings = settings;
-        // The polls of files and former partitions end with the pool, which its bridge may outlive.
+        // The pool has its own loop, so that its polls of files and former partitions end with it. The bridge may
+        // outlive the pool.
         runtime = ofBridge.withChildLoop();
         LongSupplier nanoTime = runtime.loop()::nanoTime;
         connections = new ConnectionLog(settings.name(), nanoTime);
@@ -163,7 +167,7 @@ public final class ConnectorPool {
         return flow.bottleneck() == Bottleneck.NONE ? Sending.CAUGHT_UP : Sending.LIMITED;
     }
 
-    /** These former partitions are empty and deleted. */
+    /** Reports that these former partitions are empty and deleted, so that no topic waits for them any longer. */
     public void retire(List<PartitionQueue> deleted) {
         former.stream()
                 .filter(partition -> deleted.contains(partition.queue()))
@@ -220,7 +224,7 @@ public final class ConnectorPool {
         return connections.version();
     }
 
-    /** The active conclusions about the remote, most severe first. */
+    /** Returns the current warnings about the remote, most severe first. */
     public List<Warning> warnings() {
         return Stream.concat(
                         Stream.ofNullable(connections.downgrade()),
@@ -240,7 +244,10 @@ public final class ConnectorPool {
                 .min(Duration::compareTo);
     }
 
-    /** The progress time of the connector that has been stuck longest, so that the others cannot hide it. */
+    /**
+     * Returns the time of the last progress of the connector that has been stuck longest, so that working connectors
+     * cannot hide it.
+     */
     public long lastProgressNanos() {
         return connectors.stream()
                 .mapToLong(Connector::lastProgressNanos)

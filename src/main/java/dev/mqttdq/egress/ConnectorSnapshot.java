@@ -73,7 +73,8 @@ public record ConnectorSnapshot(
     }
 
     /**
-     * Adjusts the counts to the messages that its partitions have dispatched, and whose settlement is not on disk yet.
+     * Adjusts the backlog and the messages in flight so that they add up to this number: the messages that the
+     * connector has read from its partitions, and whose removal is not on disk yet.
      */
     public ConnectorSnapshot withDispatched(long messages) {
         long unsent = Math.min(messages, backlog);

@@ -25,7 +25,10 @@ final class CredentialRotation {
         rotate(generation, connectors.size(), false);
     }
 
-    /** @param sharedIsRenewed whether this rotation has replaced the connection of {@code connect_on_demand} */
+    /**
+     * @param sharedIsRenewed whether this rotation has already replaced the shared connection of
+     *     {@code connect_on_demand}
+     */
     private void rotate(int rotation, int remaining, boolean sharedIsRenewed) {
         Connector connector = connectors.get(position);
         connector.loop().execute(() -> {

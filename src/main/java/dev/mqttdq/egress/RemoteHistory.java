@@ -46,7 +46,7 @@ public final class RemoteHistory {
     private static final String PACE_FACTOR = "pace_factor";
     private static final String LONGEST_CONNECTION = "longest_connection_s";
 
-    /** Bounds the writes on a flapping link. */
+    /** The minimum time between two writes during outages, which bounds the writes on a flapping link. */
     private static final long OUTAGE_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
     private static final long CONNECTED_INTERVAL_NANOS = Duration.ofMinutes(15).toNanos();
@@ -90,14 +90,17 @@ public final class RemoteHistory {
     private final RepeatedWarning failures;
     private volatile Server known;
 
-    /** Keeps a hung volume from collecting one thread for each save. */
+    /**
+     * Whether a save is running. No other begins meanwhile, so that a hung volume does not block a new thread for each
+     * save.
+     */
     private volatile boolean saving;
 
     // These belong to the caller of saveIfDue.
     private long nextOutageSaveNanos;
     private long nextConnectedSaveNanos;
 
-    /** Blocks. */
+    /** Loads the stored history, and blocks for that. */
     public RemoteHistory(BridgeSettings settings, Catalog catalog, Executor blockingTasks, LongSupplier nanoTime) {
         bridge = settings.name();
         this.catalog = catalog;
@@ -105,12 +108,15 @@ public final class RemoteHistory {
         this.nanoTime = nanoTime;
         failures = new RepeatedWarning(nanoTime);
         nextOutageSaveNanos = nanoTime.getAsLong();
-        // Most topics are learned soon after the start.
+        // The first save comes early, because most topics are learned soon after the start.
         nextConnectedSaveNanos = nextOutageSaveNanos + OUTAGE_INTERVAL_NANOS;
         known = load(settings);
     }
 
-    /** An unreadable document must not stop the bridge. */
+    /**
+     * Loads the history of the remote's current server. An unreadable document is only logged, because it must not stop
+     * the bridge.
+     */
     private Server load(BridgeSettings settings) {
         String server = settings.remote().server();
         String former = settings.renamedFrom();
@@ -151,7 +157,7 @@ public final class RemoteHistory {
         return VersionedProperties.read(catalog, key(name), VERSION).properties();
     }
 
-    /** For new connectors. Nothing is known if the remote's server has changed. */
+    /** Returns the history for new connectors. It is empty if the remote's server has changed. */
     public Server at(BrokerSettings remote) {
         if (!known.address.equals(remote.server())) {
             known = new Server(remote.server());
@@ -159,7 +165,10 @@ public final class RemoteHistory {
         return known;
     }
 
-    /** Does not block. Call it after each {@link #CHECK}, on one loop. */
+    /**
+     * Starts a save on another thread if one is due. Call it at the interval of {@link #CHECK}, always on the same
+     * loop.
+     */
     public void saveIfDue(boolean connected) {
         long now = nanoTime.getAsLong();
         long due = connected ? nextConnectedSaveNanos : nextOutageSaveNanos;
@@ -180,7 +189,7 @@ public final class RemoteHistory {
         });
     }
 
-    /** Blocks, unless nothing has changed. After a failure, the next call tries again. */
+    /** Saves the history if it has changed, and blocks for that. After a failure, the next call tries again. */
     public synchronized void save() {
         Server current = known;
         if (current.isSaved()) {

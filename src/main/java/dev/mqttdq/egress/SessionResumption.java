@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a connector resumes its session ({@code remote_session = persistent}). A session is resumed only to
- * complete the exchanges that a disconnect interrupted, and only if its {@link SessionMarker} proves that it is the
- * same one. New messages always use a session that started empty: a broker that still held one of their packet IDs,
- * after our restart or its own, would acknowledge and discard them. Belongs to the connector's loop.
+ * complete the exchanges that a disconnect interrupted, and only if its {@link SessionMarker}, a subscription that
+ * identifies it, proves that it is the same one. New messages always use a session that started empty: a broker that
+ * still held one of their packet IDs, after our restart or its own, would acknowledge and discard them. Belongs to the
+ * connector's loop.
  */
 final class SessionResumption {
 
@@ -58,7 +59,10 @@ final class SessionResumption {
     /** The connections in a row that have ended while they were setting a marker. */
     private int closesOnMarker;
 
-    /** Set for one session after repeated such closes, so that the bridge still publishes. */
+    /**
+     * Whether the next session gets no marker. It is set after several closes while setting one, so that the bridge
+     * still publishes.
+     */
     private boolean skipMarker;
 
     private @Nullable ServerAddress sessionServer;
@@ -152,7 +156,8 @@ final class SessionResumption {
         if (checks >= SessionMarker.MAX_CHECKS) {
             return "its " + SessionMarker.MAX_CHECKS + " checks are used up";
         }
-        // A poison message would end every resumed connection, and never be isolated.
+        // Stop resuming after several failures. A poison message would end every resumed connection, and never be sent
+        // alone and identified.
         if (fruitlessResumes >= Disconnect.CLOSES_FOR_SUSPICION) {
             return fruitlessResumes + " resumed connections in a row have ended without an acknowledgement";
         }

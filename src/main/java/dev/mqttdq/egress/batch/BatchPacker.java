@@ -29,9 +29,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the messages of all partitions, and packs them when a batch is full or its oldest message has waited for
- * {@code batch.max_delay}. The compressed size is estimated from the previous batch, and a batch that turns out too
- * large is packed again. Belongs to the connector's loop.
+ * Collects the messages of all partitions, each through a {@link StreamCursor}, and compresses them into a batch when a
+ * batch is full or its oldest message has waited for {@code batch.max_delay}. The compressed size is estimated from the
+ * previous batch, and a batch that turns out too large is packed again. Belongs to the connector's loop.
  */
 final class BatchPacker {
 
@@ -85,7 +85,7 @@ final class BatchPacker {
     private List<StreamCursor> cursors = List.of();
     private List<PartitionFeed> cursorFeeds = List.of();
 
-    /** Compressed bytes per unit of {@link ApplicationMessage#weight}. */
+    /** The estimated compressed bytes per byte of {@link ApplicationMessage#weight}. */
     private double ratio = 0.25;
 
     private long number;
@@ -112,7 +112,8 @@ final class BatchPacker {
     List<StreamCursor> cursors() {
         if (cursorFeeds.size() != feeds.all().size()) {
             cursorFeeds = feeds.all();
-            // Feeds are only removed, when a former partition is deleted. The others keep their positions.
+            // The list of feeds only shrinks, when a partition of an earlier partition count is deleted. The other
+            // cursors keep their positions.
             cursors = cursors.isEmpty()
                     ? cursorFeeds.stream().map(this::newCursor).toList()
                     : cursors.stream()
@@ -146,7 +147,8 @@ final class BatchPacker {
             }
             long room = Math.min(weightOf(settings.get().batch().maxBytes()), maxHeld - cursor.unsettledWeight());
             if (cursor.needsFollower()) {
-                // Only a later batch can show that the receiver skips this message, which may use up both bounds alone.
+                // Only a response to a later batch can show that the receiver skips the unconfirmed message. So one
+                // more message is read, even if that one alone uses up both memory bounds.
                 room = Math.max(1, room);
                 cursor.feed.readNext();
             }
@@ -161,8 +163,9 @@ final class BatchPacker {
     }
 
     /**
-     * An overflow cannot drop the messages that the sender holds. If those that wait for a receipt could fill their
-     * partition, it would drop the newest messages instead.
+     * Limits the messages of a partition that wait for a receipt, the receiver's confirmation. An overflow cannot drop
+     * the messages that the sender holds, so if those could fill the partition, it would drop the newest messages
+     * instead.
      */
     private long maxHeldWeight() {
         BridgeSettings current = settings.get();
@@ -170,7 +173,7 @@ final class BatchPacker {
     }
 
     /**
-     * A partition whose next message must travel alone; null if there is none.
+     * Returns a partition whose next message must be sent in a batch of its own; null if there is none.
      *
      * @param othersFirst whether it yields to any other partition that has a message
      */
@@ -219,7 +222,8 @@ final class BatchPacker {
         long age = TimeUnit.MILLISECONDS.toNanos(
                 Math.max(0, context.runtime().messageClock().millis() - oldest));
         long maxDelay = batch.maxDelay().toNanos();
-        // The age alone would hold a message for too long if it comes from a clock that was ahead.
+        // The time since it was collected counts too. A message that was stamped by a clock that was ahead would
+        // otherwise wait too long.
         long overdueIn = maxDelay - Math.max(age, age == 0 ? now - waitingSince : 0);
         boolean reading = feeds.any(PartitionFeed::isBehind);
         return reading
@@ -274,7 +278,10 @@ final class BatchPacker {
         }
     }
 
-    /** A small batch compresses worse than a full one, so it may only lower the estimate. */
+    /**
+     * Updates the estimated compression ratio. A small batch compresses worse than a full one, so it may only lower the
+     * estimate.
+     */
     private void learnRatio(List<Share> shares, int size, long maxBytes) {
         long weight = shares.stream()
                 .flatMap(share -> share.stored.stream())
@@ -318,8 +325,8 @@ final class BatchPacker {
     }
 
     /**
-     * Expired and excluded messages go at once, so that they do not cut batches short. Any other becomes a dead letter
-     * when it is the first.
+     * Drops the messages that cannot be sent. Expired and excluded ones are dropped wherever they wait, so that they do
+     * not cut batches short. Any other is dead-lettered only when it is the first.
      */
     private void dropUndeliverable(StreamCursor cursor, long nowMillis) {
         BridgeSettings current = settings.get();
@@ -357,8 +364,8 @@ final class BatchPacker {
     }
 
     /**
-     * Passes the rest of {@code queue.max_age} on to the receiver, as an expiry. Not for a retained message, which the
-     * final broker would then delete although it is still the current state.
+     * Passes the rest of {@code queue.max_age} on to the receiver, as an expiry. A retained message is left unchanged,
+     * because the final broker would delete it although it is still the current state.
      */
     private ApplicationMessage withMaxAge(ApplicationMessage message, long nowMillis) {
         Duration maxAge = settings.get().queue().maxAge();

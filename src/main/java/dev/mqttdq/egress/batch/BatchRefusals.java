@@ -7,9 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out why the remote refuses batches. It cannot see inside one, so the only fault of a message is its size.
- * Batches are halved until one is accepted or holds a single message. A hang-up on that message parks its partition,
- * under the {@link HangUpEvidence}. Belongs to the connector's loop.
+ * Finds out why the remote broker refuses batches. The broker cannot see inside a batch, so a message can only be at
+ * fault through its size. Batches are halved until one is accepted or holds a single message. If the connection closes
+ * on that message (a {@link HangUp}), its partition is <i>parked</i> until a retry, and the {@link HangUpEvidence}
+ * decides whether it is dead-lettered. Belongs to the connector's loop.
  */
 final class BatchRefusals {
 
@@ -50,7 +51,7 @@ final class BatchRefusals {
         return suspect == null ? maxBytes : 1;
     }
 
-    /** Whether only one batch may be unsettled. */
+    /** Whether the search is running, so that only one batch may be sent at a time. */
     boolean isActive() {
         return failuresInARow > 0 || suspect != null;
     }
@@ -59,7 +60,7 @@ final class BatchRefusals {
     @Nullable
     StreamCursor suspect() {
         if (suspect != null && suspect.isEmpty()) {
-            // It has expired, or was replaced or deleted.
+            // The suspected message has expired, or was replaced or deleted.
             clear();
         }
         return suspect;
@@ -77,7 +78,7 @@ final class BatchRefusals {
     void park(StreamCursor cursor, HangUp hangUp, int batchBytes) {
         if (hangUp.byRemote() && batchBytes <= largestAcceptedBytes) {
             restoreSize();
-            // Once only, because the remote may have lowered its limit.
+            // The size is restored only once, because the remote may have lowered its limit.
             largestAcceptedBytes = 0;
         }
         parked.put(cursor, hangUp);
@@ -133,7 +134,7 @@ final class BatchRefusals {
         largestAcceptedBytes = Math.max(largestAcceptedBytes, batch.payload().length);
     }
 
-    /** The size was not the cause, and small batches worsen a rate limit. */
+    /** Lifts the size limit, because the size was not the cause. Small batches would also make a rate limit worse. */
     private void restoreSize() {
         maxBytes = UNLIMITED;
         batchesPerIncrease = 1;
@@ -153,7 +154,8 @@ final class BatchRefusals {
     }
 
     /**
-     * Returns the count. An accepted batch resets it only if the remote is known to accept the size that failed now.
+     * Counts a close, and returns the count. An accepted batch resets it only if the remote is known to accept the size
+     * that has failed now.
      */
     int countClose(int largestInflightBytes) {
         if (acceptedSinceClose && largestInflightBytes * SIMILAR_SIZE <= largestAcceptedBytes) {
@@ -164,8 +166,8 @@ final class BatchRefusals {
     }
 
     /**
-     * This batch was the oldest in flight at a suspicious close. It is first resent alone, because a later one may be
-     * the cause.
+     * Records that this batch was the oldest in flight after repeated closes. It is first resent alone and unchanged,
+     * because a later batch may be the cause.
      */
     void suspected(BatchPacker.Packed batch) {
         if (failuresInARow++ > 0) {
@@ -187,7 +189,7 @@ final class BatchRefusals {
         }
     }
 
-    /** The failures are explained, or their message has left the queue. */
+    /** Ends the search, because the failures are explained, or their message has left the queue. */
     void clear() {
         failuresInARow = 0;
         suspect = null;

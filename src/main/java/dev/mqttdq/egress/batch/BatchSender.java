@@ -34,10 +34,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the messages of all partitions in compressed batches. A batch is settled when the broker has accepted it or,
- * with {@code batch.receipts}, when the receiver has confirmed it, and never before an earlier batch. After any
- * failure, all unsettled messages are read and packed again; the receiver discards those that it already has. Belongs
- * to the connector's loop.
+ * Sends the messages of all partitions in compressed batches. A <i>receiver</i>, another bridge, unpacks them and may
+ * confirm them with <i>receipts</i>. A batch is <i>settled</i>, and its messages leave the queue, when the broker has
+ * accepted it or, with {@code batch.receipts}, when the receiver has confirmed it, but never before an earlier batch.
+ * Each batch names its predecessor, and the receiver reports a <i>gap</i> if it lacks that one or has no room. After
+ * any failure, a <i>rewind</i> reads and packs all unsettled messages again; the receiver discards those that it
+ * already has. Belongs to the connector's loop.
  */
 public final class BatchSender extends Sender<BatchDelivery> {
 
@@ -120,7 +122,10 @@ public final class BatchSender extends Sender<BatchDelivery> {
         pump.runSoon();
     }
 
-    /** Returns whether it has made progress. Otherwise a response, a read or a timer runs the pump again. */
+    /**
+     * Sends one batch if one is due, and returns whether it has made progress. If not, a response, a read or a timer
+     * triggers the next try.
+     */
     private boolean sendNext(PublishingConnection connection) {
         if (!mayAddBatch() || !flow.hasRoom(now())) {
             pumpAfter(flow.throttledFor(now()));
@@ -171,8 +176,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
     private boolean mayAddBatch() {
         BatchDelivery oldest = unsettled.peek();
         if (oldest != null && oldest.batch().first().cursor().unconfirmed() != null) {
-            // The response to one more batch shows that the receiver has skipped this one. A full receiver gets the
-            // time to say so first, because a receipt reports only the last gap.
+            // One more batch is sent, because a response to that one shows that the receiver has skipped this one. It
+            // is delayed so that a full receiver can report that first: a receipt reports only the last gap.
             return unsettled.size() == 1
                     && oldest.isAccepted()
                     && now() - oldest.sentAtNanos() >= settings.ackTimeout().toNanos() / 4;
@@ -200,7 +205,10 @@ public final class BatchSender extends Sender<BatchDelivery> {
         return v5 && batch.expires() ? BatchWait.properties(atAws) : MessageProperties.NONE;
     }
 
-    /** A resumed session would send the batch as it was packed, so the outage would not count as its wait. */
+    /**
+     * Whether a batch in flight has messages with an expiry. A resumed session would send it as it was packed, so the
+     * outage would not count toward their age.
+     */
     @Override
     public boolean hasExpiredInflight() {
         return inflight.stream().anyMatch(delivery -> delivery.batch().expires());
@@ -227,7 +235,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
                         .forEach(message ->
                                 outcomes().published(section.cursor().feed, message, delivery.sentAtNanos(), how));
             }
-            // A receipt proves that a receiver has the messages.
+            // With receipts, the reason code "No matching subscribers" is not counted, because a receipt proves that a
+            // receiver has the messages.
             if (receipts == null && delivery.hadNoSubscribers()) {
                 outcomes().countNoSubscribers(delivery.batch().messages());
             }
@@ -268,7 +277,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
         } else {
             rejection = new DeliveryProblem(
                     DeliveryProblem.Cause.REJECTED, outcomes().rejected(topic, refusals.failuresInARow(), cause));
-            // A half may well be accepted, so only a batch that cannot be split any further backs off.
+            // A batch of half the size may be accepted at once, so only a batch that cannot be split any further backs
+            // off.
             resendAfter(
                     batch.messages() > 1
                             ? Duration.ZERO
@@ -310,7 +320,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
     public boolean recordHangUp(RemoteException reason) {
         BatchDelivery single = unsettled.element();
         StreamCursor.Section section = single.batch().first();
-        // Batches differ only in size, so any other defect would affect all of them.
+        // Only "packet too large" is proof. Batches differ only in size, so any other defect would affect all of them.
         boolean defective = reason.code() == ReasonCodes.PACKET_TOO_LARGE;
         HangUp hangUp = hungUp(new HangUpEvidence.Attempt(
                 section.firstOffset(),
@@ -377,7 +387,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
         // A report about a batch that was already requeued must not cause another resend.
         List<BatchHeader.Section> unstored =
                 receipt.streams().stream().flatMap(this::gapsInUnsettled).toList();
-        // A section that names no predecessor cannot lack one, so the receiver has no room for it.
+        // A gap at a section that names no predecessor cannot be a missing batch, so it means that the receiver has no
+        // room.
         boolean full = unstored.stream().anyMatch(section -> section.after() == null);
         if (!full && hasSkippedOldest(unstored)) {
             oldestSkipped(watch);
@@ -394,8 +405,8 @@ public final class BatchSender extends Sender<BatchDelivery> {
             }
             resendAfter(watch.gap(full));
         } else if (receipt.streams().stream().anyMatch(this::isGapInSettled)) {
-            // Another receiver has confirmed that batch. This one discards all that follow, until one names no
-            // predecessor.
+            // Another receiver has confirmed that batch. This receiver discards all later ones until one names no
+            // predecessor, as the first after a rewind does.
             resendAfter(Duration.ZERO);
         }
     }
@@ -497,7 +508,7 @@ public final class BatchSender extends Sender<BatchDelivery> {
             receipts.reset();
             packer.cursors().forEach(StreamCursor::clearUnconfirmed);
         } else if (unconfirmed().findAny().isPresent()) {
-            // Its back-off may have ended.
+            // The back-off of an unconfirmed message may have ended.
             pump.runSoon();
         }
         return connection == null ? null : receipts.checkSubscription(connection);

@@ -3,16 +3,20 @@ package dev.mqttdq.egress.batch;
 import java.time.Duration;
 
 /**
- * Finds the size limit of a broker that acknowledges a large batch and drops it. After a missing receipt, batches start
- * with one message and double with each receipt. If one is then lost that is larger than all confirmed ones, the
- * largest of those is the limit for a while. Belongs to the connector's loop.
+ * Finds the size limit of a broker that acknowledges a large batch but drops it, so that the receiver's confirmation,
+ * the <i>receipt</i>, never arrives. After a missing receipt, batches start with one message and double in size with
+ * each receipt. If a batch that is larger than all confirmed ones is then lost, the largest confirmed size is the limit
+ * for a while. Belongs to the connector's loop.
  */
 final class BatchSizeSearch {
 
     private static final long UNLIMITED = Integer.MAX_VALUE;
     private static final long MAX_HOLD = Duration.ofHours(1).toNanos();
 
-    /** Each attempt at a larger size can cost a timeout, so a limit holds for at least this many of them. */
+    /**
+     * A limit stays for at least this many acknowledgement timeouts, because each attempt at a larger size can cost
+     * one.
+     */
     private static final int TIMEOUTS_PER_HOLD = 10;
 
     private final long firstHoldNanos;
@@ -42,7 +46,7 @@ final class BatchSizeSearch {
     void timedOut(long bytes, int messages, long nowNanos) {
         boolean largest = largestConfirmed > 0 && bytes > largestConfirmed;
         if (largest && messages == 1) {
-            // No limit makes it smaller.
+            // A batch of one message cannot be made smaller, so a limit would not help.
             return;
         }
         if (largest && searched) {

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The subscription to a sender's receipts, and the back-off while they fail to come. Belongs to the connector's loop.
+ * Subscribes to the <i>receipts</i> with which the receiving bridge confirms batches, and manages the back-off while
+ * they are missing. Belongs to the connector's loop.
  */
 final class ReceiptWatch {
 
@@ -114,7 +115,11 @@ final class ReceiptWatch {
                 : null;
     }
 
-    /** @param oldest the oldest unsettled batch if the broker has accepted it; otherwise null */
+    /**
+     * Whether the receipt for the oldest batch is overdue.
+     *
+     * @param oldest the oldest unconfirmed batch if the broker has accepted it; otherwise null
+     */
     boolean isOverdue(@Nullable BatchDelivery oldest) {
         return overdue.isOverdue(oldest, false, loop.nanoTime());
     }
@@ -162,7 +167,10 @@ final class ReceiptWatch {
                         + " compressed bytes, which may exceed a size limit of the broker or the receiver");
     }
 
-    /** Whether only one batch may be unsettled, because resending costs money. */
+    /**
+     * Whether receipts are missing, so that only one batch is sent at a time. Resending many would cost money on a
+     * metered link.
+     */
     boolean isProbing() {
         return failures > 0;
     }

@@ -12,9 +12,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that more than one receiver confirms a sender's streams. A receiver that restarts also gets a new ID, and its
- * old receipts may be late. So the evidence is an earlier receiver that confirms messages which were sent after a later
- * one appeared. Belongs to the connector's loop.
+ * Detects that more than one receiving bridge confirms a sender's batches. A <i>receipt</i> carries the receiver's ID,
+ * and confirms positions in a <i>stream</i>, the messages of one partition. Two IDs are no proof: a receiver that
+ * restarts also gets a new ID, and its old receipts may be late. So the evidence is an earlier receiver that confirms
+ * messages which were sent after a later one appeared. Belongs to the connector's loop.
  */
 final class ReceiverConflicts {
 
@@ -29,10 +30,10 @@ final class ReceiverConflicts {
 
     private int latest;
 
-    /** Whether the latest receiver has confirmed such a message since the last conflict. */
+    /** Whether the latest receiver has confirmed a message that was sent after it appeared, since the last conflict. */
     private boolean latestActive;
 
-    /** The same for any earlier one. */
+    /** The same for any earlier receiver. */
     private boolean earlierActive;
 
     private @Nullable Long conflictAt;
@@ -55,8 +56,8 @@ final class ReceiverConflicts {
         if (receipt.streams().stream().noneMatch(entry -> confirmsLaterMessage(entry, cursors))) {
             return false;
         }
-        // After the sender restarts, a late receipt can be the first of its receiver, which is then the latest but
-        // stays silent.
+        // Both must be active. After the sender restarts, a late receipt of an old receiver can be the first with that
+        // ID; it then counts as the latest, but sends nothing more.
         latestActive |= receiver == latest;
         earlierActive |= receiver != latest;
         if (!latestActive || !earlierActive) {

@@ -17,8 +17,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a batching connector in one partition. Messages leave in offset order and are settled in that order,
- * so that a batch never skips a message that is still queued. Belongs to the connector's loop.
+ * The position of a batching connector in one partition. The receiver identifies a message by its <i>stream</i> ID,
+ * which is new each time the partition is opened, and by its offset, the <i>position</i>. It confirms positions with
+ * <i>receipts</i>. Messages are sent in offset order and are <i>settled</i>, which removes them from the queue, in that
+ * order, so that a batch never skips a message that is still queued. Belongs to the connector's loop.
  */
 final class StreamCursor {
 
@@ -49,8 +51,8 @@ final class StreamCursor {
     final PartitionFeed feed;
 
     /**
-     * The stream ID of messages that were stored before batching was switched on. It ends with the process, which may
-     * duplicate them.
+     * The stream ID for messages that were stored before batching was switched on. It changes with each process, so a
+     * restart may duplicate them.
      */
     private final String fallbackStream;
 
@@ -132,12 +134,15 @@ final class StreamCursor {
         return unconfirmed;
     }
 
-    /** No message is left to confirm, or the receiver has given a reason. */
+    /**
+     * Forgets the unconfirmed message, because none is left to confirm, or the receiver has reported why it did not
+     * store it.
+     */
     void clearUnconfirmed() {
         unconfirmed = null;
     }
 
-    /** A batch with only this section's one message got no receipt. */
+    /** Records that a batch with only this section's one message got no receipt. */
     UnconfirmedMessage missed(Section single, int batchBytes) {
         long offset = single.firstOffset();
         if (unconfirmed == null || unconfirmed.offset() != offset) {
@@ -251,8 +256,8 @@ final class StreamCursor {
 
     /**
      * Records a receipt, and returns whether it confirms more than the earlier ones. It counts only up to the last
-     * position sent, or a wrong receipt would settle future messages. After a restart a correct one can reach further
-     * too; those messages are resent.
+     * position sent, because a wrong receipt would otherwise settle future messages. After a restart, a correct one can
+     * reach further too; those messages are resent.
      */
     boolean confirm(PositionRange claimed) {
         if (claimed.first() > highestSent) {
@@ -269,7 +274,10 @@ final class StreamCursor {
         return true;
     }
 
-    /** With receipts, the next batch names no predecessor, so that a receiver that has lost its state can rejoin. */
+    /**
+     * Returns all unsettled messages to the store. With receipts, the next batch then names no predecessor, so that a
+     * receiver that has lost its state accepts it.
+     */
     void rewind() {
         waiting.clear();
         waitingWeight = 0;

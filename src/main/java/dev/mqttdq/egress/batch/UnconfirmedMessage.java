@@ -4,9 +4,10 @@ import dev.mqttdq.loop.BackOff;
 import java.time.Duration;
 
 /**
- * The first message of a partition, after a batch with nothing else got no receipt. It is resent alone and with its own
- * back-off, which the receipts for other partitions do not reset. Silence is no proof against a message, so its timeout
- * runs only while the receiver responds to later batches. Belongs to the connector's loop.
+ * The first message of a partition, after a batch with only that message got no <i>receipt</i>, the receiver's
+ * confirmation. It is resent alone and with its own back-off, which the receipts for other partitions do not reset. A
+ * missing receipt alone does not prove that the message is at fault, so its timeout runs only while the receiver
+ * responds to later batches. Belongs to the connector's loop.
  */
 final class UnconfirmedMessage {
     private static final int MIN_ATTEMPTS = 3;
@@ -48,7 +49,7 @@ final class UnconfirmedMessage {
             firstSkipNanos = nowNanos;
         }
         isolated = true;
-        // It is probably large, so the delay quadruples.
+        // The message is probably large, and so expensive to resend. The delay therefore quadruples each time.
         long delay = delays.after(2 * attempts++ + 1).toNanos();
         long remaining = firstSkipNanos + timeout.toNanos() - nowNanos;
         resumeAtNanos = nowNanos + (remaining > 0 ? Math.min(delay, remaining) : delay);

@@ -21,7 +21,10 @@ public record DeadLetter(
 
     private static final int FIELDS = 4;
 
-    /** The start of a forwarded key. It checks the rest too, because publishers choose a last-value queue's keys. */
+    /**
+     * Matches the start of a {@link #forwardedKey}. It checks the following fields too, because publishers choose the
+     * keys of a last-value queue, which could begin alike.
+     */
     private static final Pattern FORWARDED = Pattern.compile("^dead (\\S*) (?=(%s) \\d{1,9} \\d{1,18} )"
             .formatted(Stream.of(DropReason.values()).map(DropReason::label).collect(Collectors.joining("|"))));
 
@@ -29,7 +32,10 @@ public record DeadLetter(
     public static final String CLOCK_STEP_DETAIL =
             "it expired only because the system clock stepped, so it may still be valid";
 
-    /** The message as it arrives anew. A clock step that has made it a dead letter no longer counts. */
+    /**
+     * Returns the message with the current time as its arrival, for resending. A clock step that has made it a dead
+     * letter does not count toward its age.
+     */
     public ApplicationMessage arrivingNow(InstantSource clock) {
         return correctedMessage(clock).arrivingAt(clock.millis());
     }

@@ -100,7 +100,7 @@ public final class DeadLetters {
                 unwrittenBytes.addAndGet(-bytes);
                 whenDone.run();
             };
-            // Chained to keep the order: a future runs its dependents last in, first out.
+            // The appends are chained to keep their order, because a future runs its dependents last in, first out.
             queue = open().thenApply(partition -> {
                 append(letter, written, partition);
                 return partition;
@@ -127,9 +127,10 @@ public final class DeadLetters {
     }
 
     /**
-     * Whether this message would fill more than three quarters of the limit, which leaves the rest for other causes.
-     * Of an automatic limit only the guaranteed part counts, because the rest yields to the backlog.
-     * Also true while the size of the stored letters is unknown. False if none are kept.
+     * Whether this message would fill the dead letters beyond three quarters of their limit; the last quarter is left
+     * for other causes. Of an automatic limit only the guaranteed part counts, because the rest is given up when the
+     * backlog needs the space. It is also true while the size of the stored letters is unknown, and false if none are
+     * kept.
      */
     public synchronized boolean isNearlyFull(ApplicationMessage message, String detail) {
         if (maxBytes == 0) {
@@ -200,7 +201,10 @@ public final class DeadLetters {
         return resend(messages(), found, target);
     }
 
-    /** The same for letters that are stored elsewhere, such as in a {@code dead_letter_queue}. */
+    /**
+     * Like {@link #resend(List, BiConsumer)}, for letters that are stored elsewhere, such as in a
+     * {@code dead_letter_queue}.
+     */
     public static int resend(StoredMessages from, List<Found> found, BiConsumer<DeadLetter, AppendListener> target) {
         List<CompletableFuture<Place>> moved =
                 found.stream().map(one -> append(one, target)).toList();

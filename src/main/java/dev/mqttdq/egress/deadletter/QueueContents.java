@@ -10,7 +10,7 @@ import java.util.List;
 /** Lets an operator inspect and change the stored messages of a running bridge or message queue. Thread-safe. */
 public interface QueueContents {
 
-    /** The backlog. Messages that are not dispatched can be deleted. */
+    /** Returns the backlog. Messages can be deleted from it unless they have already been read for sending. */
     StoredMessages waiting();
 
     DeadLetters deadLetters();

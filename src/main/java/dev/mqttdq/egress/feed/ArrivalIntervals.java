@@ -11,15 +11,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thins the messages of a partition by their arrival times, as they are read. The first message of a topic begins an
- * interval, and passes. The latest of the others is <em>held</em>, until a newer one replaces it or the interval ends.
- * Only a later message of its topic ever drops a message. Belongs to the connector's loop.
+ * Applies {@code topic_interval_ms} to the messages of a partition as they are read, by their arrival times. The first
+ * message of a topic begins an interval, and passes. The latest of the others is <em>held</em>, until a newer one
+ * replaces it or the interval ends. A message is only ever dropped for a later one of its topic. Belongs to the
+ * connector's loop.
  *
- * <p>The intervals survive a rewind, or each reconnect would send one more message per topic.
+ * <p>The intervals survive a <em>rewind</em>, which returns the messages to the store after a lost connection.
+ * Otherwise each reconnect would send one more message per topic.
  */
 final class ArrivalIntervals {
 
-    /** Further topics are not thinned. Held messages must never fill the feed, or no interval would end. */
+    /**
+     * Further topics pass without an interval. Held messages must never make the {@link PartitionFeed} stop reading,
+     * because no interval would end then.
+     */
     private static final int MAX_TOPICS = 20_000;
 
     private static final long NONE = -1;
@@ -114,20 +119,25 @@ final class ArrivalIntervals {
         }
     }
 
-    /** All messages have been read, so the present time ends intervals. */
+    /**
+     * Ends the intervals that have passed by the current time. Call it when all messages have been read, so that no
+     * later arrival time ends them.
+     */
     void caughtUp(long nowMillis, long intervalMillis) {
         endIfClockWentBack(nowMillis, intervalMillis);
         endUntil(nowMillis, intervalMillis);
     }
 
-    /** Ends the intervals after the clock was set back. Otherwise no topic would be sent until it has caught up. */
+    /** Ends all intervals if the clock was set back. Otherwise no topic would be sent until the clock has caught up. */
     private void endIfClockWentBack(long millis, long intervalMillis) {
         if (!byStart.isEmpty() && byStart.last().startMillis > millis + intervalMillis) {
             endAll();
         }
     }
 
-    /** A held message is sent at the end of its interval, and begins the next one. */
+    /**
+     * Ends the intervals up to this time. A held message is sent at the end of its interval, and begins the next one.
+     */
     private void endUntil(long millis, long intervalMillis) {
         while (!byStart.isEmpty() && byStart.first().startMillis + intervalMillis <= millis) {
             Interval ended = byStart.first();
@@ -147,7 +157,7 @@ final class ArrivalIntervals {
         byTopic.clear();
     }
 
-    /** All held messages are back in the store. */
+    /** Records that all held messages have returned to the store. Each is held again when it is read. */
     void rewound() {
         if (heldCount > 0) {
             byStart.forEach(interval -> release(interval, held -> interval.returnedOffset = held.offset));

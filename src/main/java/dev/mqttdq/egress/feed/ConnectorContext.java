@@ -72,7 +72,10 @@ public record ConnectorContext(
         return message.withProperties(Hops.withResponseTopic(atRemote, message.properties(), message.payload()));
     }
 
-    /** Null in a cluster and with Kafka, where several instances rightly share a site. */
+    /**
+     * Identifies this process in the site tag of forwarded messages, which reveals two sites with the same name. Null
+     * in a cluster and with Kafka, where several instances rightly share a site.
+     */
     private SiteTag.@Nullable Run run() {
         return sending.node() == null && Lease.PERMANENT.equals(runtime.lease())
                 ? new SiteTag.Run(

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the outcome of a connector's messages in the store, the dead letters, the counters and the log. Belongs to
- * the connector's loop.
+ * Records the outcome of a connector's messages in the store, the dead letters, the counters and the log. A message
+ * that is <i>parked</i> stays queued, and its topic waits until a retry. Belongs to the connector's loop.
  */
 public final class DeliveryOutcomes {
 
@@ -60,7 +60,7 @@ public final class DeliveryOutcomes {
         return event;
     }
 
-    /** Counts delivered messages that the remote has passed on to nobody. */
+    /** Counts delivered messages that the remote has passed on to no subscriber. */
     public void countNoSubscribers(int messages) {
         context.sending().noSubscribers().add(messages);
     }
@@ -80,8 +80,8 @@ public final class DeliveryOutcomes {
 
     /**
      * Parks the topic of a message that has no valid topic at the remote, if the dead letters are nearly full. A change
-     * of the settings can make the message deliverable, so it should not evict a dead letter. It does only if parking
-     * it would stop the healthy topics. Returns whether it was parked.
+     * of the settings can make the message deliverable, so it should not evict a dead letter. It is dead-lettered
+     * anyway if parking it would stop the healthy topics. Returns whether it was parked.
      */
     public boolean parkIfDeadLettersAreFull(PartitionFeed feed, StoredMessage stored, String detail) {
         if (feed.willStopHealthyTopics() || !context.sending().deadLetters().isNearlyFull(stored.message(), detail)) {

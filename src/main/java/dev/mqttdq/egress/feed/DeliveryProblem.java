@@ -47,7 +47,10 @@ public record DeliveryProblem(Cause cause, String text) {
         }
     }
 
-    /** The first that is present, except that invalid topics come last: they can last for weeks. */
+    /**
+     * Returns the first problem that is not null. Invalid topics come last, because they can last for weeks and would
+     * hide other problems.
+     */
     public static @Nullable DeliveryProblem moreUrgent(
             @Nullable DeliveryProblem first, @Nullable DeliveryProblem second) {
         if (first == null || second == null) {

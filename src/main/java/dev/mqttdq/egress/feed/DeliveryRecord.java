@@ -5,10 +5,11 @@ import dev.mqttdq.message.Qos;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a delivered message left, and therefore what the remote has confirmed of it.
+ * How a delivered message was sent, which determines what the remote has confirmed about it.
  *
- * @param qos that of the packet which carried it
- * @param version that of the connection; null if a receiver has confirmed the message's batch with a receipt
+ * @param qos the QoS of the packet that carried it
+ * @param version the MQTT version of the connection; null if a receiver has confirmed the message's batch with a
+ *     receipt
  */
 public record DeliveryRecord(Qos qos, @Nullable ProtocolVersion version) {
 

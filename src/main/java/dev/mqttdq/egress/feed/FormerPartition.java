@@ -15,9 +15,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A partition from before a rename or a change of {@code buffer_pool_size}. Later partitions must not overtake it on
- * any topic. They wait for it entirely while it drains. Once it is stuck, it lists the topics that it still has, and
- * only those wait. If the order spans all topics, it is stuck only once all its messages are parked. It receives no new
- * messages, so an outdated list is too long, but never too short.
+ * any topic, so they wait entirely while it drains. It is <i>stuck</i> if all its remaining messages have been read and
+ * wait for a retry, or if its oldest one has stayed for a while; if the order spans all topics, both must be true. It
+ * then <i>lists</i> the topics that it still has, and only those wait. It receives no new messages, so an outdated list
+ * is too long, but never too short.
  *
  * <p>Belongs to one loop of its bridge. Any thread may call {@link #isListed}, {@link #holds} and {@link #hasEnded}.
  */
@@ -28,7 +29,10 @@ public final class FormerPartition {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final long STUCK_NANOS = Duration.ofSeconds(10).toNanos();
 
-    /** A written settlement is fsynced within this time. Before that, a power failure could bring its message back. */
+    /**
+     * The record that a message was delivered is fsynced within this time after it is written. Before that, a power
+     * failure could bring the message back.
+     */
     private static final Duration UNTIL_DURABLE = Duration.ofSeconds(2);
 
     /** A scan reads all remaining messages, so the pause after it is this many times as long as the scan. */
@@ -65,7 +69,7 @@ public final class FormerPartition {
         return queue;
     }
 
-    /** Whether {@link #holds} is false for any topic. */
+    /** Whether its topics are listed. Until then, {@link #holds} is true for every topic. */
     boolean isListed() {
         return topics != null;
     }
@@ -126,7 +130,10 @@ public final class FormerPartition {
         return CHECK_INTERVAL.plusNanos(PAUSE_PER_SCAN * (loop.nanoTime() - startedAt));
     }
 
-    /** The scan has skipped messages whose settlement may not be on disk yet. */
+    /**
+     * Publishes the list once it is safe. The scan has skipped delivered messages whose removal may not be on disk yet,
+     * and a crash would bring those back.
+     */
     private void publishWhenDurable(Set<Integer> found, long unsettled, Duration pause) {
         PartitionSnapshot stored = queue.snapshot();
         boolean written = stored.buffered() + stored.dispatched() <= unsettled;
@@ -148,7 +155,7 @@ public final class FormerPartition {
         return ended;
     }
 
-    /** The partition is empty and deleted. */
+    /** Records that the partition is empty and deleted. */
     public void end() {
         ended = true;
         topics = Set.of();

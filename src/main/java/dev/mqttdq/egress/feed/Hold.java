@@ -5,19 +5,31 @@ import dev.mqttdq.message.Labelled;
 import dev.mqttdq.message.OrderKey;
 import org.jspecify.annotations.Nullable;
 
-/** A reason why messages wait although the remote is connected. Each reason states which messages wait with them. */
+/**
+ * A reason why messages wait although the remote is connected. Each reason has a {@link Scope}, which says which later
+ * messages wait with them.
+ */
 public enum Hold implements Labelled {
     /** The remote has answered with an error. That can last for ever, so other topics must continue. */
     REJECTED(Scope.TOPIC, Cause.REJECTED),
     /** The settings give the message no valid topic at the remote, and the dead letters are nearly full. */
     INVALID_TOPIC(Scope.TOPIC, Cause.INVALID_TOPIC),
-    /** The connection closed while the message was alone in flight. Its retry waits for the {@code RetrySlots}. */
+    /**
+     * The connection closed while the message was alone in flight, so it may be a poison message. The
+     * {@code RetrySlots} decide when it is retried.
+     */
     HUNG_UP(Scope.TOPIC, Cause.POISON_SUSPECTED),
-    /** The topic may close the connection, so the {@code AcceptedTopics} are sent first. */
+    /**
+     * The topic may make the remote close the connection, so the topics that it has accepted ({@code AcceptedTopics})
+     * are sent first.
+     */
     HEAD_START(Scope.TOPIC, null),
     /** The message has reached no subscriber. One application usually reads all topics, and needs their order. */
     NO_SUBSCRIBER(Scope.ORDER_KEY, Cause.NO_SUBSCRIBERS),
-    /** The same at the local broker. Each device subscribes there, and an absent one must not delay the others. */
+    /**
+     * The message has reached no subscriber at the local broker. Each device subscribes there, and an absent one must
+     * not delay the others.
+     */
     NO_LOCAL_SUBSCRIBER(Scope.TOPIC, Cause.NO_SUBSCRIBERS),
     /** Connections end before a large message has arrived, so it waits for a stable one. */
     INTERRUPTED(Scope.ORDER_KEY, Cause.TRANSFER_INTERRUPTED),
@@ -38,7 +50,7 @@ public enum Hold implements Labelled {
 
     final Scope scope;
 
-    /** The problem that the status reports. Null if the wait is no problem, and needs no retry to end it. */
+    /** The problem that the status reports. Null if the wait is not a problem, and ends without a successful retry. */
     final @Nullable Cause cause;
 
     Hold(Scope scope, @Nullable Cause cause) {

@@ -18,13 +18,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which keys of a partition are held, and why. A key is a topic, a Sparkplug edge node, or {@link OrderKey#ALL}
- * for the whole partition. The {@link PartitionFeed} and the status both read it. Holds survive a reconnect, but not a
- * restart. Belongs to the connector's loop.
+ * Records which keys of a partition are <i>held</i>, so that their messages are not sent, and for which {@link Hold}
+ * reasons. A key is a topic, a Sparkplug edge node, or {@link OrderKey#ALL} for the whole partition. The
+ * {@link PartitionFeed} and the status both read it. Holds survive a reconnect, but not a restart. Belongs to the
+ * connector's loop.
  */
 public final class Holds {
 
-    /** The status shows one problem. The others take its place when its key is released. */
+    /**
+     * The status shows only one problem. This many are kept, so that another can take its place when its key is
+     * released.
+     */
     private static final int MAX_REPORTS_PER_REASON = 16;
 
     /**
@@ -100,7 +104,7 @@ public final class Holds {
         }
     }
 
-    /** Lets the status name a hold until it ends. */
+    /** Lets the status report a hold with this text, until the hold ends. */
     public void report(StoredMessage held, Hold why, String event) {
         String key = keyOf(held, why);
         Map<String, DeliveryProblem> problems = reports.computeIfAbsent(why, any -> new LinkedHashMap<>());
@@ -155,14 +159,17 @@ public final class Holds {
         }
         for (Hold why : reasons()) {
             String key = keyOf(message, why);
-            // A dead letter does not end a hang-up, because the next message may close the connection too.
+            // A dead letter does not end a HUNG_UP hold, because the next message may close the connection too.
             if (why != Hold.HUNG_UP && isRetrying(key, why)) {
                 release(key, why);
             }
         }
     }
 
-    /** A retry that was granted by a call is over, because its message has returned to the store. */
+    /**
+     * Makes the keys wait again whose retry was started by a call and not by a timer, because their messages have
+     * returned to the store.
+     */
     void rewound() {
         entries.values().stream()
                 .flatMap(keys -> keys.values().stream())

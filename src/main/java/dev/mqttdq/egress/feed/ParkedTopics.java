@@ -23,12 +23,13 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Sets aside the messages of the topics that have a {@link Hold}, while the other topics of the partition continue.
- * Only offsets are kept; the messages are read again, in order, when their topic resumes. The topics of a Sparkplug
- * edge node are parked as one. Belongs to the connector's loop.
+ * <i>Parks</i> the messages of the topics that have a {@link Hold}: it sets them aside while the other topics of the
+ * partition continue. Only offsets are kept; the messages are read again, in order, when their topic resumes. The
+ * topics of a Sparkplug edge node are parked as one. Belongs to the connector's loop.
  *
  * <p>A long backlog is not kept even as offsets: its tail is {@linkplain PartitionQueue#defer deferred} to the store,
- * and recalled once the parked messages of the topic are settled.
+ * which skips those messages. They are <i>recalled</i> from there once the parked messages of the topic are delivered
+ * or dropped.
  */
 final class ParkedTopics {
 
@@ -94,12 +95,12 @@ final class ParkedTopics {
         this.inflight = inflight;
     }
 
-    /** The topic as which a message is parked. */
+    /** Returns the key under which a message is parked: its topic, or its Sparkplug edge node. */
     static String keyOf(StoredMessage message) {
         return OrderKey.of(message.message().topic());
     }
 
-    /** The messages held as offsets. */
+    /** Returns the number of parked messages that are kept only as offsets. */
     int waiting() {
         return parkedCount;
     }
@@ -169,7 +170,10 @@ final class ParkedTopics {
         }
     }
 
-    /** Parks a message whose topic waits. It ends the topic's round. */
+    /**
+     * Parks a message whose topic has a hold. The other messages of the topic's current round that are not in flight
+     * are parked again too.
+     */
     void park(StoredMessage message) {
         recordIfReplacingNone(message);
         int weight = message.message().weight();
@@ -188,7 +192,7 @@ final class ParkedTopics {
         return true;
     }
 
-    /** A message no longer blocks its topic. */
+    /** Records that a message has been delivered or dropped, so that its topic can continue. */
     void removed(StoredMessage message) {
         if (!replacingNone.isEmpty()) {
             replacingNone.remove(message.offset());
@@ -215,7 +219,7 @@ final class ParkedTopics {
      * Frees the topics that have only deferred messages left, and has the store dispatch those again. No poll may be
      * open.
      *
-     * @param deferOthers defers the messages that another stage holds of the topics
+     * @param deferOthers must defer the messages of these topics that the caller holds elsewhere
      */
     void recall(Consumer<Set<String>> deferOthers) {
         Set<String> topics = new HashSet<>();
@@ -384,7 +388,7 @@ final class ParkedTopics {
             }
             fetching--;
             if (messages.isEmpty()) {
-                // The store has dropped it in the meantime, and reports that in no other way.
+                // The store has dropped the message in the meantime, and an empty result is its only sign of that.
                 memory.release(inRound.getOrDefault(offset, 0));
                 attempts.forget(offset);
                 removed(offset);

@@ -38,22 +38,28 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.Assert;
 
 /**
- * Reads one partition ahead for a connector, and writes settlements back in batches. Messages come out in offset order,
- * except those that wait in {@link ArrivalIntervals} or for a {@link Hold}, and new ones with {@code live_first}. The
- * disk is the source of truth: {@link #rewind} returns the messages that are held here.
+ * Reads one partition ahead for a connector, and reports to the store in batches which messages are <em>settled</em>,
+ * which means delivered or dropped. Messages come out in offset order, except those that wait in
+ * {@link ArrivalIntervals} or for a {@link Hold}. With {@code live_first}, new messages also go ahead of the older
+ * ones, the <em>history</em>. The disk is the source of truth: a {@link #rewind} returns the messages that are held
+ * here to the store.
  *
  * <p>{@link ReadAheadMemory} bounds what is read. A poll and a re-read can overlap, and each may exceed the bound by
  * one message. Belongs to the connector's loop.
  *
- * <p>A message is read ahead, then in flight, and then settled or <em>parked</em> for a retry. A <em>suspect</em> was
- * in flight when the connection closed, and is next sent alone. A close during that attempt is a {@link HangUp}.
+ * <p>A message is read ahead, then in flight, and then settled or <em>parked</em> for a retry; see
+ * {@link ParkedTopics}, which <em>defers</em> the excess to the store. A <em>suspect</em> was in flight when the
+ * connection closed, and is next sent alone. A close during that attempt is a {@link HangUp}.
  */
 public final class PartitionFeed {
 
     /** Reading stops while this many messages are parked. Deferred messages do not count. */
     private static final int MAX_PARKED = 50_000;
 
-    /** Reading also stops when deferred messages leave this many gaps in the settled offsets, which take memory. */
+    /**
+     * Reading also stops when deferred messages leave this many gaps in the settled offsets, because each gap takes
+     * memory.
+     */
     private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
 
     /**
@@ -65,7 +71,10 @@ public final class PartitionFeed {
     /** The invalid topics that are retried at a time, when parked messages are about to stop the reading. */
     private static final int RETRIED_INVALID_TOPICS = 16;
 
-    /** With larger reads, messages would wait until they outlive the young generation, and cause full collections. */
+    /**
+     * The target size of one read. With larger reads, messages would wait until they outlive the garbage collector's
+     * young generation, and cause full collections.
+     */
     private static final int READ_BYTES = 256 << 10;
 
     /** New messages are read in small portions, because a newer one cannot overtake those that are read. */
@@ -91,7 +100,10 @@ public final class PartitionFeed {
     private long firstUnsendable = Long.MAX_VALUE;
     /** The highest offset that the current settings have delivered. */
     private long lastPublished = -1;
-    /** Above {@link #MAX_GAPS} only if the partition had that many already; see {@link #parkUnsendable}. */
+    /**
+     * The number of gaps at which reading stops. It exceeds {@link #MAX_GAPS} only if the partition had that many
+     * already; see {@link #parkUnsendable}.
+     */
     private int gapLimit = MAX_GAPS;
 
     private boolean ordersAllTopics;
@@ -146,7 +158,10 @@ public final class PartitionFeed {
         parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight, holds, readAhead);
     }
 
-    /** Batches keep the order of a whole partition, so any hold stops them. */
+    /**
+     * Whether a hold for this reason stops all topics of the partition. With batching, every hold does, because batches
+     * keep the order of the whole partition.
+     */
     private boolean stopsPartition(Hold why) {
         return settings.get().batch().isEnabled() || (ordersAllTopics && why.scope == Hold.Scope.ORDER_KEY);
     }
@@ -180,7 +195,7 @@ public final class PartitionFeed {
         holds.releaseIf(Hold.FORMER_PARTITION, (key, offset) -> key.equals(OrderKey.ALL) || !isHeldBack(key));
     }
 
-    /** Whether a former partition may still have older messages of its topics. */
+    /** Whether a {@link FormerPartition} may still have older messages of this partition's topics. */
     public boolean hasPredecessors() {
         return !predecessors.isEmpty();
     }
@@ -189,7 +204,7 @@ public final class PartitionFeed {
         return !predecessors.isEmpty() && predecessors.stream().anyMatch(former -> former.holds(topic));
     }
 
-    /** Whether every topic is held back, so that reading is useless. */
+    /** Whether every topic waits for a former partition, so that reading is useless. */
     private boolean awaitsPredecessors() {
         return !predecessors.isEmpty() && !predecessors.stream().allMatch(FormerPartition::isListed);
     }
@@ -199,7 +214,10 @@ public final class PartitionFeed {
         return !withheld.isEmpty() || holds.isWaiting(OrderKey.ALL);
     }
 
-    /** A partition that was stopped is retried with one message. */
+    /**
+     * Whether another message may be sent. After a hold of the whole partition, only one is in flight until a retry
+     * succeeds.
+     */
     private boolean maySend() {
         return !isStopped() && (inflight.isEmpty() || !holds.contains(OrderKey.ALL));
     }
@@ -250,8 +268,8 @@ public final class PartitionFeed {
 
     /**
      * Whether parked messages will soon stop the reading of topics that work. Such a topic is known to exist once a
-     * message after an unsendable one was delivered. Without one, {@code remote_topic} may be wrong for every topic,
-     * and stopping preserves the backlog.
+     * message was delivered after one with an invalid topic. Without that, {@code remote_topic} may be wrong for every
+     * topic, and stopping preserves the backlog.
      */
     boolean willStopHealthyTopics() {
         if (lastPublished <= firstUnsendable) {
@@ -261,8 +279,8 @@ public final class PartitionFeed {
     }
 
     /**
-     * Retries topics that are parked as invalid now. During a drain, the parking limit would be reached long before
-     * their delay ends and they are dead-lettered.
+     * Retries some topics that are parked as invalid without waiting for their delay. While a backlog is sent, the
+     * limit on parked messages would be reached long before the delay ends and they are dead-lettered.
      */
     private void resumeUnsendableTopics() {
         holds.waiting(Hold.INVALID_TOPIC, RETRIED_INVALID_TOPICS)
@@ -271,7 +289,7 @@ public final class PartitionFeed {
 
     /**
      * Ends all delays, because new settings may have corrected the cause of a hold, or shortened
-     * {@code topic_interval_ms}. A topic that has hung up still needs its retry slot.
+     * {@code topic_interval_ms}. A topic that has hung up still waits for its turn in the {@code RetrySlots}.
      */
     public void settingsChanged() {
         firstUnsendable = Long.MAX_VALUE;
@@ -348,7 +366,10 @@ public final class PartitionFeed {
         poll(batch, memory.available());
     }
 
-    /** Reads one message beyond the memory bound, unless one is ready. Settle or rewind before the next such call. */
+    /**
+     * Reads one message beyond the memory bound, unless one is ready. The caller must settle a message or rewind before
+     * it calls this again.
+     */
     public void readNext() {
         poll(1, 1);
     }
@@ -372,7 +393,8 @@ public final class PartitionFeed {
         draining = oldest == null ? draining && hasUnparked() : isOld.test(oldest);
         long room = memory.available();
         if (pollingLive && !draining) {
-            // Otherwise the open poll would reorder the next burst of live traffic.
+            // The backlog has ended. The open poll for the newest messages would reorder the next burst of live
+            // traffic.
             withdrawPolls();
         }
         boolean needsMore = draining && readAhead.live.size() < LIVE_BATCH / 2;
@@ -406,7 +428,8 @@ public final class PartitionFeed {
                 polling = false;
                 pollingLive = false;
                 withdrawingPolls = false;
-                // The end of its interval must not let a message overtake the deferred ones.
+                // Messages that wait for their topic interval are deferred too, so that the end of that interval cannot
+                // let them overtake the recalled ones.
                 parked.recall(keys -> thinning.giveBack(
                         topic -> keys.contains(OrderKey.of(topic)), held -> queue.defer(held.offset())));
                 wakeUp.run();
@@ -450,7 +473,10 @@ public final class PartitionFeed {
         wakeUp.run();
     }
 
-    /** A message that exceeds the requested size comes alone. */
+    /**
+     * Returns a message to the store if there is no memory for it yet. A message that exceeds the requested size is
+     * always read alone.
+     */
     private boolean releaseIfTooLarge(List<StoredMessage> messages) {
         boolean tooLarge = messages.size() == 1 && !memory.reserve(weight(messages));
         if (tooLarge) {
@@ -541,7 +567,7 @@ public final class PartitionFeed {
         holds.hold(message, Hold.HUNG_UP);
     }
 
-    /** Whether the message is a suspect whose topic has not hung up. */
+    /** Whether the message is a suspect that has not yet failed alone, and neither has another message of its topic. */
     public boolean isUntestedSuspect(StoredMessage message) {
         return attempts.hasSuspects() && attempts.isSuspect(message.offset()) && hangUp(message) == null;
     }
@@ -562,7 +588,10 @@ public final class PartitionFeed {
         return attempts.hangUps().values();
     }
 
-    /** Adds the topics that wait only for the {@code RetrySlots}. Running a key retries its topic. */
+    /**
+     * Adds the topics that wait only for their turn in the {@code RetrySlots}. Each map key is an action that retries
+     * its topic.
+     */
     public void addAwaitingSlot(Map<Runnable, HangUp> awaiting) {
         attempts.hangUps().forEach((topic, hangUp) -> {
             if (parked.isRetryable(topic) && holds.of(topic).equals(Set.of(Hold.HUNG_UP))) {
@@ -630,7 +659,7 @@ public final class PartitionFeed {
      */
     void parkUnsendable(StoredMessage message, Duration delay, String event) {
         if (firstUnsendable == Long.MAX_VALUE) {
-            // After a start or an edit, the gaps may be at their limit already. Allow one more, because only the
+            // After a start or an edit, the gaps may be at their limit already. One more is allowed, because only the
             // delivery of a later message can show that other topics work. Reading adds no gap before then.
             gapLimit = Math.max(MAX_GAPS, queue.snapshot().gaps() + 1);
         }
@@ -639,7 +668,10 @@ public final class PartitionFeed {
         holds.report(message, Hold.INVALID_TOPIC, event);
     }
 
-    /** The result is counted only at the delivery, because a message can be prepared and sent several times. */
+    /**
+     * Records whether the {@code arrival_field} could be added to a message. That is counted only at the delivery,
+     * because a message can be prepared and sent several times.
+     */
     void recordArrivalField(StoredMessage message, boolean added) {
         arrivalFields.put(message.offset(), added);
     }
@@ -714,11 +746,15 @@ public final class PartitionFeed {
         hold(message, why, delay);
     }
 
-    /** Takes back a message from {@link #next}. It waits with the later messages in the scope of the hold. */
+    /**
+     * Takes back a message that {@link #next} has returned, and holds it. The later messages in the scope of the hold
+     * wait with it.
+     */
     public void hold(StoredMessage message, Hold why, @Nullable Duration delay) {
         holds.hold(message, why, delay);
         if (stopsPartition(why)) {
-            // Parked topics resume one by one, which would lose the order across them.
+            // The message is not parked, because parked topics resume one by one, which would lose the order across
+            // them.
             leaveFlight(message);
             withheld.add(message.offset());
         } else {
@@ -797,7 +833,7 @@ public final class PartitionFeed {
         return memory.blocksOthers();
     }
 
-    /** Whether this feed needs a settlement before it can offer some of its messages. */
+    /** Whether some of this feed's messages cannot be offered until messages in flight are settled. */
     public boolean awaitsSettlement() {
         return heldAsOffsets() > 0 || isOutOfMemory() || blocksOthers();
     }

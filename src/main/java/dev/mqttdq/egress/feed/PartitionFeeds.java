@@ -11,12 +11,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The partitions of one connector, served round-robin. Belongs to the connector's loop. */
+/**
+ * The {@link PartitionFeed}s of one connector's partitions, which are served round-robin. Belongs to the connector's
+ * loop.
+ */
 public final class PartitionFeeds {
 
     /**
-     * @param ordersAllTopics whether all its messages share one order key
-     * @param predecessors the partitions of earlier generations, which this one must not overtake on any topic
+     * One partition to read from.
+     *
+     * @param ordersAllTopics whether its messages must stay in order across all topics
+     * @param predecessors the partitions that are left from earlier partition counts, which this one must not overtake
+     *     on any topic
      */
     public record Source(
             PartitionQueue queue,
@@ -49,7 +55,7 @@ public final class PartitionFeeds {
         feeds.forEach(PartitionFeed::predecessorsChanged);
     }
 
-    /** A new list after a feed is removed. */
+    /** Returns the feeds. The list is immutable, and is replaced when a feed is removed. */
     public List<PartitionFeed> all() {
         return feeds;
     }

@@ -6,8 +6,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The messages of a partition that are read and not yet sent, and the order in which they leave. Belongs to the
- * connector's loop.
+ * The messages of a partition that are read and not yet sent. They wait in three queues, or <i>lines</i>, and this
+ * class decides which line is next. Belongs to the connector's loop.
  */
 final class ReadAhead {
 
@@ -28,8 +28,9 @@ final class ReadAhead {
     }
 
     /**
-     * Returns the line whose first message is sent next; it is empty if all lines are. Suspects come first, because all
-     * messages are sent one at a time until they are cleared. Resumed messages, new ones and the history follow.
+     * Returns the line whose first message is sent next; it is empty if all lines are. Suspected poison messages come
+     * first, because all messages are sent one at a time until those are cleared. Resumed messages, new ones and the
+     * history follow.
      *
      * @param alternates whether the history gets every second turn beside new messages
      */

@@ -10,7 +10,7 @@ import dev.mqttdq.store.StoredMessage;
  */
 public final class RetainedOrder {
 
-    /** The memory grows with the topics in use, to at most 2 MB. */
+    /** The maximum number of topics. The memory grows with the topics in use, to at most 2 MB. */
     private static final int TOPICS = 48_000;
 
     /** By source topic, the arrival time of the newest message that was sent with the retain flag. */
@@ -31,7 +31,8 @@ public final class RetainedOrder {
         String topic = stored.message().topic();
         long arrival = stored.message().arrivedAtMillis();
         if (arrival < newest.get(topic)) {
-            // Any other message is in queue order, whatever the clocks of the instances that stored it say.
+            // Only resent and recovered messages are out of order. Any other is in queue order, even if the clocks of
+            // the instances that stored it disagree.
             return !(stored.origin() instanceof Origin.Resent) && !stored.recovered();
         }
         newest.put(topic, arrival);

@@ -1,6 +1,9 @@
 package dev.mqttdq.egress.feed;
 
-/** Delays publishing on a new connection until replies can be received. Thread-safe. */
+/**
+ * Delays publishing on a new connection until the bridges that subscribe at the remote are ready, so that no reply to a
+ * published request is missed. Thread-safe.
+ */
 @FunctionalInterface
 public interface SendGate {
 

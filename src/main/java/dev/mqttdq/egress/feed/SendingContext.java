@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the name of this instance in a cluster; null otherwise
  * @param exhaustedByCloses counts the messages whose last allowed attempt ended with the connection
  * @param noSubscribers counts the messages that were delivered with the reason code "No matching subscribers"
- * @param batches receives the figures of each batch that is sent
+ * @param batches receives the statistics of each batch that is sent
  * @param systemClock for the times that the remote sees
  * @param delivered receives each delivered message, in order per topic
  * @param arrivalFields receives each message that was delivered with {@code arrival_field} set, and whether its payload

@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects an overdue acknowledgement. Brokers respond in order, so the clock runs for the oldest message only, and not
- * while that is still in transit. Belongs to the connector's loop.
+ * Detects an overdue acknowledgement. Brokers respond in order, so the timeout applies only to the oldest message, and
+ * does not run while that is still being transferred. Belongs to the connector's loop.
  */
 public final class AckTimeout {
 
@@ -33,7 +33,10 @@ public final class AckTimeout {
         return nowNanos - since >= timeoutNanos;
     }
 
-    /** The link may be slower than assumed, so the next connection allows a large message twice the time. */
+    /**
+     * Records a timeout. The link may be slower than assumed, so after a large message the next connection allows twice
+     * the transfer time.
+     */
     public void timedOut(int payloadBytes) {
         if (payloadBytes >= INITIAL_RATE) {
             timedOutBytes = payloadBytes;
@@ -56,7 +59,7 @@ public final class AckTimeout {
         return minBytesPerSecond;
     }
 
-    /** A resumed session gets the full timeout for the same message. */
+    /** Restarts the timeout, so that a message gets the full time again on a resumed session. */
     public void restart() {
         awaited = null;
     }

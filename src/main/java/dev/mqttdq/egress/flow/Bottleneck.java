@@ -19,7 +19,7 @@ public enum Bottleneck implements Labelled {
     /** A message or byte rate limit. */
     RATE_LIMIT;
 
-    /** Of several connections, the limit that an operator can change most easily is reported. */
+    /** Combines the bottlenecks of two connections. It returns the one that an operator can change more easily. */
     public Bottleneck or(Bottleneck other) {
         return compareTo(other) > 0 ? this : other;
     }

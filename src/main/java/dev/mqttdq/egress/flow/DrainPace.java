@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rate at which a bridge sends a backlog with {@code max_publish_rate = auto}. A broker drops the messages of a
- * slow subscriber without telling the publisher, so the rate stays near what the subscribers are used to: twice the
- * input rate. A drain then takes no longer than its outage. The pace rises on a link that is seldom up, and for the
- * deadline of a scale-down. Thread-safe.
+ * The <i>pace</i>: the rate at which a bridge sends a backlog with {@code max_publish_rate = auto}. A broker drops the
+ * messages of a slow subscriber without telling the publisher, so the pace stays near what the subscribers usually
+ * receive: twice the input rate. Sending a backlog then takes no longer than the outage that caused it. The pace rises
+ * on a link that is seldom up, and to meet the deadline of a scale-down. Thread-safe.
  */
 public final class DrainPace {
 
@@ -38,8 +38,8 @@ public final class DrainPace {
     private static final double INPUT_SECONDS = 30;
 
     /**
-     * This part of the rate is reserved for the partitions in proportion to their input. With equal turns, the busiest
-     * one could keep growing, and overflow.
+     * This part of the rate is reserved for the partitions in proportion to their input. If all had equal shares, the
+     * busiest one could keep growing, and overflow.
      */
     private static final double RESERVED = 0.8;
 
@@ -166,7 +166,7 @@ public final class DrainPace {
                 .max()
                 .orElse(0);
         double average = averageRate(receivedBacklog, ageMillis);
-        // A drain does not slow down, or the rest of a burst would take ever longer.
+        // The rate does not fall while the backlog is being sent. Otherwise the rest of a burst would take ever longer.
         backlogRate = draining && ageMillis > LIVE_MILLIS ? Math.max(backlogRate, average) : average;
     }
 

@@ -12,7 +12,9 @@ public final class FlowControl {
 
     private static final long CREDIT_CHECK = Duration.ofMillis(10).toNanos();
 
-    /** Far below the burst of a rate limit, so that no permit goes unused. */
+    /**
+     * The extra wait of {@link #yieldPermit}. It is far below the burst of a rate limit, so that no permit goes unused.
+     */
     private static final long YIELD_NANOS = Duration.ofMillis(5).toNanos();
 
     /** How long a bottleneck is still reported, so that it does not vanish while a connector waits for the disk. */
@@ -59,7 +61,10 @@ public final class FlowControl {
         bridgeRate.get().release();
     }
 
-    /** Call it after {@link #acquire} if the message is retained. */
+    /**
+     * Applies the remote's limit on the rate of retained messages. Call it after {@link #acquire} if the message is
+     * retained.
+     */
     public void sentRetained(long now) {
         throttledUntil = now + link.chargeRetained(now);
     }
@@ -69,7 +74,10 @@ public final class FlowControl {
         return throttledUntil - now;
     }
 
-    /** The pace of a backlog holds messages back. Call it before {@link #classify}. */
+    /**
+     * Records that the {@link DrainPace}, the automatic rate limit for a backlog, holds messages back. Call it before
+     * {@link #classify}.
+     */
     public void heldBackBy(DrainPace holding, long now) {
         pace = holding;
         pacedAt = now;
@@ -81,7 +89,7 @@ public final class FlowControl {
     }
 
     /**
-     * Records why a batch ended.
+     * Records which limit has ended a round of sending.
      *
      * @param rateLimited whether the connection holds messages back for the rate limit of the remote's profile
      */

@@ -5,8 +5,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's use of a {@link RemoteLink}. It counts per message without locking, and exchanges totals with the
- * link before and after each batch. Belongs to the connector's loop.
+ * One connection's share of the window and the byte rate of a {@link RemoteLink}. It counts each message without
+ * locking, and exchanges totals with the link before and after each <i>batch</i>, which here means one round of
+ * sending. Belongs to the connector's loop.
  */
 public final class LinkShare implements AutoCloseable {
 
@@ -22,8 +23,8 @@ public final class LinkShare implements AutoCloseable {
     private int retainedInflight;
 
     /**
-     * Follows the allowance at the pace of this connection's own acknowledgements, so that growth does not come as one
-     * burst.
+     * The window that is actually used. It grows toward the allowance only with this connection's own acknowledgements,
+     * so that a larger allowance does not cause a burst.
      */
     private long pacedWindow = WindowController.INITIAL_BYTES;
 
@@ -143,7 +144,10 @@ public final class LinkShare implements AutoCloseable {
         return smoothedRtt;
     }
 
-    /** Whether the remote cannot have responded within this time. On a short link, scheduling delays hide that. */
+    /**
+     * Whether this time is too short for a response from the remote. It is always false on a link with a short round
+     * trip, where scheduling delays distort the measurement.
+     */
     public boolean isBelowRoundTrip(long nanos) {
         return minRtt != Long.MAX_VALUE && minRtt >= LONG_RTT_NANOS && nanos < minRtt - minRtt / 10;
     }
@@ -157,7 +161,10 @@ public final class LinkShare implements AutoCloseable {
         member.awaitsSubscriber = awaits;
     }
 
-    /** Whether any connection to the remote has messages of a known topic whose subscriber has not been seen yet. */
+    /**
+     * Whether any connection to the remote has messages of a topic that had a subscriber before, but has had none since
+     * the connect.
+     */
     public boolean anyAwaitsSubscriber() {
         return link.anyAwaitsSubscriber();
     }

@@ -3,22 +3,26 @@ package dev.mqttdq.egress.flow;
 import java.time.Duration;
 
 /**
- * Multiplies the {@link DrainPace} on a link that is seldom up. A link that is up for a tenth of the time must carry
- * ten times the input. A <em>cycle</em> lasts from the start of a paced drain to a later connect. The factor doubles if
- * a connection has ended during that drain, and the backlog has hardly shrunk in that cycle. Thread-safe.
+ * Multiplies the {@link DrainPace}, the automatic rate limit for sending a backlog (a <em>drain</em>), on a link that
+ * is seldom up. A link that is up for a tenth of the time must carry ten times the input. A <em>cycle</em> lasts from
+ * the start of a rate-limited drain to a later connect. The factor doubles if a connection has ended during that drain,
+ * and the backlog has hardly shrunk in that cycle. Thread-safe.
  */
 public final class PaceFactor {
 
     /**
-     * A few cuts in a drain must not raise the pace. A delay can be made up for later, but the messages that a flood
-     * costs a slow subscriber are lost.
+     * A shorter cycle is not judged, so that a few disconnects during a drain do not raise the rate. A delay can be
+     * made up for later, but the messages that a slow subscriber loses in a flood cannot.
      */
     private static final long MIN_CYCLE_NANOS = Duration.ofMinutes(15).toNanos();
 
     /** A healthy drain sends this many times its input. */
     private static final double HEALTHY = 2;
 
-    /** The factor first doubles only below this, so that a brief cut in a healthy drain changes nothing. */
+    /**
+     * The factor doubles for the first time only if a cycle sends less than this many times its input, so that a brief
+     * outage in a healthy drain changes nothing.
+     */
     private static final double TOO_SLOW = 1.25;
 
     private static final int MAX_FACTOR = 1 << 16;
@@ -26,7 +30,8 @@ public final class PaceFactor {
     /**
      * The state that is kept across restarts.
      *
-     * @param longestConnection since the factor first doubled. A connection that lasts twice as long resets the factor.
+     * @param longestConnection the longest connection since the factor first doubled. A connection that lasts twice as
+     *     long resets the factor.
      */
     public record State(int factor, Duration longestConnection) {
         public static final State NONE = new State(1, Duration.ZERO);
@@ -38,7 +43,8 @@ public final class PaceFactor {
         }
 
         private State after(Duration connection) {
-            // Whole seconds, so that similar connections cause no further write.
+            // The duration is rounded up to whole seconds, so that similar connections do not change the state and
+            // cause another write.
             return connection.toSeconds() < longestConnection.toSeconds()
                     ? this
                     : new State(factor, Duration.ofSeconds(connection.toSeconds() + 1));
@@ -61,7 +67,9 @@ public final class PaceFactor {
     private long connectedAtNanos;
     private long disconnectedAtNanos;
 
-    /** Whether the pace has held back a backlog that has not ended since. */
+    /**
+     * Whether a drain is in progress: the rate limit has held back a backlog, and the bridge has not caught up since.
+     */
     private boolean draining;
 
     private long cycleBeganNanos;
@@ -113,7 +121,10 @@ public final class PaceFactor {
         doubledInCycle = false;
     }
 
-    /** Runs during the outage instead of at the next connect, because a vehicle may be switched off before that. */
+    /**
+     * Doubles the factor if the cycle has sent too little. It runs during the outage instead of at the next connect,
+     * because a vehicle may be switched off before that.
+     */
     private void doubleIfTooSlow() {
         // Once the link is known to be seldom up, a backlog that barely shrinks would last for many hours.
         boolean isTooSlow = sentInCycle < (state.factor == 1 ? TOO_SLOW : HEALTHY) * receivedInCycle;

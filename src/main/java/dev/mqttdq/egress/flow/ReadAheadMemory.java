@@ -5,8 +5,8 @@ import dev.mqttdq.mqtt.HeapShare;
 import java.util.function.IntSupplier;
 
 /**
- * Accounts for the messages of one partition that a connector holds in memory. Room for a message larger than the
- * partition's share is borrowed from the process-wide {@link HeapShare}. Belongs to the connector's loop.
+ * Accounts for the messages of one partition that a connector holds in memory. The memory for a message that exceeds
+ * the partition's share is borrowed from the process-wide {@link HeapShare}. Belongs to the connector's loop.
  */
 public final class ReadAheadMemory {
 

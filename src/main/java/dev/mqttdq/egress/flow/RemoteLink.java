@@ -7,28 +7,34 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Divides the window and the byte rate of one remote among its connections, weighted by priority. Only connections that
- * want more take part, so no capacity is wasted. An idle connection may send one message of any size: an alarm waits
- * only for the link's own short queue, and no connection has to wake another. Thread-safe; connections call it once per
- * batch.
+ * Divides the in-flight window and the byte rate of one remote among its connections, weighted by priority. Only
+ * connections that want more take part, so no capacity is wasted. An idle connection may always send one message of any
+ * size. So an alarm waits only for the link's own short queue, and no connection has to wake another. Thread-safe;
+ * connections call it once per round of sending.
  */
 final class RemoteLink {
 
     private static final double SECOND = 1e9;
     private static final double WEIGHT_PER_LEVEL = 8;
 
-    /** Keeps the lowest priorities from starving. */
+    /** The largest ratio between two weights, which keeps the lowest priorities from starving. */
     private static final double MAX_WEIGHT_RATIO = 64;
 
     private static final double BURST_SECONDS = 0.05;
     private static final double RETAINED_INFLIGHT_SECONDS = 0.7;
 
-    /** A batch should take at most this long on the link, but compresses poorly if it is small. */
+    /**
+     * A compressed batch of messages should take at most this long on the link. The next constant is a minimum size,
+     * because a small batch compresses poorly.
+     */
     private static final double BATCH_SECONDS = 2;
 
     private static final long MIN_BATCH_BYTES = 16 << 10;
 
-    /** The same beside a bridge of higher priority, whose messages wait behind the batches that are in flight. */
+    /**
+     * The same limits if another bridge has a higher priority, because its messages wait behind the batches that are in
+     * flight.
+     */
     private static final double YIELDING_BATCH_SECONDS = 0.2;
 
     private static final long MIN_YIELDING_BATCH_BYTES = 2 << 10;
@@ -44,8 +50,8 @@ final class RemoteLink {
         private long inflightBytes;
 
         /**
-         * Whether it has messages of a known topic whose subscriber has not been seen since the connect. Set without
-         * the lock.
+         * Whether it has messages of a topic that had a subscriber before, but has had none since the connect. Set
+         * without the lock.
          */
         volatile boolean awaitsSubscriber;
 
@@ -71,7 +77,10 @@ final class RemoteLink {
     private final long maxBytesPerSecond;
     final RateLimit retainedRate;
 
-    /** Retained messages in flight can arrive together after a stall, on top of the rate. 0 for no limit. */
+    /**
+     * The limit on unconfirmed retained messages; 0 for none. After a stall, those in flight can arrive together and
+     * exceed the remote's rate limit.
+     */
     final int maxRetainedInflight;
 
     final AtomicInteger retainedInflight = new AtomicInteger();
@@ -121,7 +130,8 @@ final class RemoteLink {
             int level = levels.indexOf(member.priority);
             member.weight = Math.pow(WEIGHT_PER_LEVEL, level);
             member.outranked = level < levels.size() - 1;
-            // Fixed windows would fill the link's queue, where priorities have no effect.
+            // With several priorities, all connections use the shared window. Fixed windows would fill the link's
+            // queue, in which priorities have no effect.
             member.windowed = member.autoWindow || levels.size() > 1;
         }
         managed = maxBytesPerSecond > 0 || members.stream().anyMatch(member -> member.windowed);
@@ -180,8 +190,9 @@ final class RemoteLink {
     }
 
     /**
-     * The bytes of another connection that reduce this one's window. Any connection can exceed its share with one large
-     * message. Only a higher priority may thereby limit the others to one message per round trip.
+     * Returns the bytes in flight of another connection that reduce this one's window. Any connection can exceed its
+     * share with one large message. That counts only if it has a higher priority, because it limits this one to one
+     * message per round trip.
      */
     private static long countedBytes(Member other, Member member, long window) {
         boolean isLargeOfPeer = other.priority == member.priority && other.inflightBytes > window;

@@ -6,8 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * When each topic was last retained, for a provider that limits that. Beyond 50,000 topics the oldest entries are
- * evicted, and the next message of such a topic may be sent too early.
+ * Records when a retained message was last sent on each topic, for a cloud provider that requires an interval between
+ * them. Beyond 50,000 topics the oldest entries are evicted, and the next message of such a topic may be sent too
+ * early.
  *
  * <p>Belongs to the connector's loop.
  */

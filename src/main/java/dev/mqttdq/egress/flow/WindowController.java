@@ -19,10 +19,16 @@ final class WindowController {
     private static final double PROBE_GAIN = 0.75;
     private static final double STILL_DRAINING = 0.9;
 
-    /** Covers scheduling delays and batched acknowledgements, which dominate on short links. */
+    /**
+     * Extra time that the window covers beyond the round trips, for scheduling delays and batched acknowledgements.
+     * Those dominate on short links.
+     */
     private static final long HEADROOM = Duration.ofMillis(100).toNanos();
 
-    /** Above 40 Mbit/s, more would only hold messages in memory until they outlive the young generation. */
+    /**
+     * The cap on the headroom, which applies above 40 Mbit/s. More would only keep messages in memory until they
+     * outlive the garbage collector's young generation.
+     */
     private static final long MAX_HEADROOM_BYTES = 512 << 10;
 
     private static final long MIN_RATE_PERIOD = Duration.ofMillis(500).toNanos();
@@ -35,7 +41,7 @@ final class WindowController {
         GROWING,
         STEADY,
         PROBING,
-        /** The queue is empty because of the probe, which is no reason to grow. */
+        /** The link's queue is empty only because the probe has reduced the window, so that is no reason to grow. */
         REFILLING
     }
 
@@ -110,7 +116,10 @@ final class WindowController {
         return Math.max(MIN_PROBE_INTERVAL, ROUND_TRIPS_PER_PROBE * minRtt);
     }
 
-    /** Nothing is in flight. After a long pause or an outage, the link may be a different one. */
+    /**
+     * Records that nothing is in flight. After a long pause or an outage, the measurements start over, because the link
+     * may be a different one.
+     */
     void idle(long now) {
         if (now - lastAck > probeInterval()) {
             phase = Phase.INITIAL;

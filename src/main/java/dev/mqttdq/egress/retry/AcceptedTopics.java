@@ -5,9 +5,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The topics that the remote has accepted while other topics of the bridge are parked. If the remote closes the
- * connection on many topics, one of those would end each connection before any healthy message is acknowledged.
- * Accepted topics therefore get a <em>head start</em> on the next connection, during which all others wait.
+ * The topics that the remote has accepted while other topics of the bridge are <em>parked</em>, which means set aside
+ * because the remote closed the connection on them. If many topics are affected, one of them would end each connection
+ * before any healthy message is acknowledged. Accepted topics therefore get a <em>head start</em> on the next
+ * connection, during which all others wait.
  *
  * <p>Thread-safe; times are monotonic nanoseconds.
  */
@@ -16,14 +17,17 @@ public final class AcceptedTopics {
     private static final long HEAD_START_NANOS = Duration.ofSeconds(12).toNanos();
 
     /**
-     * The connect budget gets a new token this long before the head start ends. Retries may begin then, because new
-     * topics would otherwise use every token.
+     * Parked topics may be retried from this long before the head start ends. The connect budget, which limits
+     * reconnects, gets a new token then, and untested topics would otherwise use every token.
      */
     private static final long RETRY_LEAD_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final int MAX_TOPICS = 10_000;
 
-    /** Hash codes bound the memory, and a collision costs only a close. The least recently accepted comes first. */
+    /**
+     * The hash codes of the topics, the least recently accepted first. Hashing bounds the memory, and a collision costs
+     * only one closed connection.
+     */
     private final Set<Integer> hashes = new LinkedHashSet<>();
 
     private boolean headStartRequested;

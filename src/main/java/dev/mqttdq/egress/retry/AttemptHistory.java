@@ -11,14 +11,16 @@ import java.util.TreeSet;
 
 /**
  * The failed attempts of a partition's messages, by offset. Survives reconnects but not restarts. Messages that were in
- * flight together at repeated closes are <em>suspects</em>, to be sent one at a time. Belongs to the connector's loop.
+ * flight together at repeated closes of the connection are <em>suspects</em>, and are sent one at a time to find a
+ * poison message. A close while a suspect is alone in flight is a {@link HangUp}. Belongs to the connector's loop.
  */
 public final class AttemptHistory {
 
     private static final Failures NONE = new Failures(0, 0);
 
     /**
-     * Brokers process in order, so a poison message is among the first unacknowledged ones. Each costs a round trip.
+     * Only the first messages become suspects. Brokers process in order, so a poison message is among the first
+     * unacknowledged ones, and each suspect costs a round trip.
      */
     private static final int MAX_SUSPECTS = 32;
 
@@ -30,7 +32,10 @@ public final class AttemptHistory {
      */
     private final Map<String, HangUp> hangUps = new LinkedHashMap<>();
 
-    /** The messages that were read ahead of older ones, so that the reading in order skips them. */
+    /**
+     * The messages that {@code live_first} has read ahead of older ones. Reading in order skips them, although they are
+     * still queued.
+     */
     private final Set<Long> readEarly = new HashSet<>();
 
     private long readUpTo;
@@ -51,7 +56,7 @@ public final class AttemptHistory {
         byOffset.put(offset, new Failures(of(offset).attempts + 1, 0));
     }
 
-    /** The message was alone in flight at a close. */
+    /** Counts a failed attempt for a message that was alone in flight at a close. */
     public void countAttempt(long offset) {
         Failures earlier = of(offset);
         byOffset.put(offset, new Failures(earlier.attempts + 1, earlier.closes));
@@ -64,7 +69,10 @@ public final class AttemptHistory {
         return earlier.closes + 1;
     }
 
-    /** A live view. A topic stays in it until the remote responds to one of its messages, or it has none left. */
+    /**
+     * Returns a live view of the hang-ups by topic. A topic stays in it until the remote responds to one of its
+     * messages, or it has none left.
+     */
     public Map<String, HangUp> hangUps() {
         return hangUps;
     }
@@ -93,7 +101,7 @@ public final class AttemptHistory {
         suspects.clear();
     }
 
-    /** Forgets a message that is settled or deferred. */
+    /** Forgets a message that is delivered, dropped, or returned to the store for later. */
     public void forget(long offset) {
         byOffset.remove(offset);
         if (!readEarly.isEmpty()) {
@@ -102,11 +110,15 @@ public final class AttemptHistory {
         suspects.remove(offset);
     }
 
-    /** The partition dispatches in offset order, so the messages that it has skipped are settled, and are forgotten. */
+    /**
+     * Records messages that were read in order, and forgets the offsets that were skipped. The partition dispatches in
+     * offset order, so those messages have left the queue.
+     */
     public void read(List<StoredMessage> messages) {
         for (StoredMessage message : messages) {
             if (message.offset() < readUpTo) {
-                // A recalled message arrives out of order, so the offsets that it skips need not be settled.
+                // A message that was returned to the store earlier is read again out of order. It says nothing about
+                // other offsets.
                 continue;
             }
             if (!byOffset.isEmpty()) {
@@ -126,8 +138,9 @@ public final class AttemptHistory {
     }
 
     /**
-     * The partition dispatches its unsettled messages again. A message that was read early and has returned to the
-     * store is no suspect any more, because the whole history before it would be sent one message at a time.
+     * Records that the partition dispatches its queued messages again from the start. A message that was read early and
+     * has returned to the store stops being a suspect, because the whole backlog before it would be sent one message at
+     * a time.
      *
      * @param kept messages that were read early, and stay with the connector
      */

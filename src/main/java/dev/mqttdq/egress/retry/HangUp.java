@@ -4,12 +4,13 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of a message that was alone in flight when its connection ended. Times are monotonic.
+ * The history of a suspected poison message. A <i>hang-up</i> is the end of a connection while that message was alone
+ * in flight. Times are monotonic.
  *
  * @param count the consecutive hang-ups on its topic; 0 once it is dead-lettered, and before it is first sent alone
  * @param untilTimeoutNanos what was left of {@code hang_up_timeout_s}; {@link Long#MAX_VALUE} if it is not running
- * @param byRemote false if the last one was a timeout
- * @param description for the status
+ * @param byRemote whether the peer closed the connection the last time; false if it was a timeout
+ * @param description the text for the status
  */
 public record HangUp(
         long offset,
@@ -34,16 +35,19 @@ public record HangUp(
     }
 
     /**
+     * The evidence that the message, and not the link, causes the closes.
+     *
      * @param failingNanos the time that counts toward {@code hang_up_timeout_s}
-     * @param clockNanos the clock of the timeouts at the last hang-up
-     * @param attempts the lone attempts that the peer has closed
+     * @param clockNanos the time of the last hang-up, on the clock of {@link HangUpEvidence}, which stops during
+     *     outages
+     * @param attempts how often the peer has closed the connection while the message was alone in flight
      */
     public record Evidence(long firstNanos, long failingNanos, long clockNanos, int attempts) {
 
         /**
          * Adds a hang-up. A network timeout says nothing about the message, so only the time between two closes by the
-         * peer counts. It is capped at the real time between them, because the clock of the timeouts jumps when an
-         * outage of an unstable link is counted afterwards.
+         * peer counts. It is capped at the real time between them, because that clock jumps forward when a short outage
+         * of an unstable link is counted afterwards.
          */
         Evidence plus(boolean byRemote, @Nullable HangUp earlier, long clock, long now) {
             long added = 0;
@@ -55,8 +59,8 @@ public record HangUp(
     }
 
     /**
-     * Creates the entry of a suspect that has to wait for its first lone attempt, because the connect budget is used
-     * up.
+     * Creates the entry of a suspected message that has not been sent alone yet. It has to wait, because the connect
+     * budget allows no further reconnect.
      */
     public static HangUp untested(long offset, String description, long now) {
         return new HangUp(offset, 0, new Evidence(now, 0, 0, 0), now, now, Long.MAX_VALUE, false, description);

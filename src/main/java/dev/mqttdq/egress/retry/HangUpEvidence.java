@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the evidence against the messages of one bridge that have hung up, and reports when it has reached
- * {@code hang_up_timeout_s}. Evidence only accumulates, until the message is accepted. Time counts only while the
- * link works. Thread-safe; times are monotonic nanoseconds.
+ * Collects the evidence against the suspected poison messages of one bridge, and reports when it has reached
+ * {@code hang_up_timeout_s}. A <i>hang-up</i> is the end of a connection while such a message was alone in flight; its
+ * topic is then <i>parked</i> until a retry. Evidence only accumulates, until the message is accepted. Time counts only
+ * while the link works. Thread-safe; times are monotonic nanoseconds.
  */
 public final class HangUpEvidence {
 
@@ -27,7 +28,10 @@ public final class HangUpEvidence {
 
     private static final long JITTER_NANOS = Duration.ofMillis(250).toNanos();
 
-    /** On an unstable link, fewer lone attempts may all have been cut by chance. */
+    /**
+     * On an unstable link, a message must hang up this often before it is dead-lettered. Fewer attempts may all have
+     * been interrupted by chance.
+     */
     private static final int ATTEMPTS_IF_UNSTABLE = 10;
 
     /**
@@ -49,13 +53,17 @@ public final class HangUpEvidence {
     private final RetrySlots retrySlots;
     private final AcceptedTopics acceptedTopics;
 
-    // The clock of the timeouts. A volatile field lets a healthy bridge skip the lock.
+    // The clock on which hang_up_timeout_s runs; it stops during outages. A volatile field lets a healthy bridge skip
+    // the lock.
     private volatile boolean clockStopped;
     private boolean paused;
     private long stoppedAtNanos;
     private long excludedNanos;
 
-    /** The last recovery, or the last early close of an idle connection. */
+    /**
+     * When the link last seemed unstable: the remote accepted a message that had hung up, or an idle connection closed
+     * early.
+     */
     private long unstableAtNanos;
 
     private long recoveredAtNanos;
@@ -63,10 +71,10 @@ public final class HangUpEvidence {
     private long timedOutAtNanos;
     private long longestAttemptNanos;
 
-    /** The dead letters of {@code hang_up_timeout_s} since the last acknowledgement. */
+    /** The number of messages that {@code hang_up_timeout_s} has dead-lettered since the last acknowledgement. */
     private int timeoutsInARow;
 
-    /** Null once the remote has accepted a later message. */
+    /** The latest hang-up; null once the remote has accepted a later message. */
     private volatile @Nullable HangUp lastHangUp;
 
     public HangUpEvidence(String bridge, BackOff delays, long now) {
@@ -91,7 +99,8 @@ public final class HangUpEvidence {
     public synchronized void closed(RemoteException cause, long now) {
         Disconnect facts = cause.disconnect();
         long lifetime = facts == null ? 0 : facts.lifetime().toNanos();
-        // A connection that lasts far longer than any lone attempt had the time for an acknowledgement.
+        // A connection also counts as working if it has lasted far longer than any attempt with a single message,
+        // because it had the time for an acknowledgement.
         boolean usable = lifetime >= Math.min(USABLE_NANOS, longestAttemptNanos * 3 / 2 + JITTER_NANOS);
         boolean cutWhileIdle = facts != null && facts.publishes() == 0 && lifetime < USABLE_NANOS;
         if (usable) {
@@ -107,7 +116,7 @@ public final class HangUpEvidence {
         }
     }
 
-    /** The remote could not have accepted any message, so the timeouts pause until the link works again. */
+    /** Stops the timeouts until the link works again, because the remote could not have accepted any message. */
     public synchronized void outage(long now) {
         if (!clockStopped) {
             clockStopped = true;
@@ -120,7 +129,7 @@ public final class HangUpEvidence {
         this.paused = paused;
         outage(now);
         startClock(now);
-        // An operator may have deleted a poison message meanwhile.
+        // The parked topics are retried at once, because an operator may have deleted a poison message meanwhile.
         retrySlots.release(now);
     }
 
@@ -209,7 +218,10 @@ public final class HangUpEvidence {
                 PublishFailure.poisonHint(sent));
     }
 
-    /** The remote has acknowledged a message. Only one that was sent after the last hang-up says anything new. */
+    /**
+     * Records that the remote has acknowledged a message. Only a message that was sent after the last hang-up shows
+     * that the remote works.
+     */
     public void accepted(long sentAtNanos) {
         if (lastHangUp == null && !clockStopped) {
             return;
@@ -221,7 +233,8 @@ public final class HangUpEvidence {
                 lastHangUp = null;
                 acceptedAtNanos = sentAtNanos;
                 if (timeoutsInARow > 0) {
-                    // Other timeouts have only waited for this acknowledgement.
+                    // The timeouts of other messages were extended until this acknowledgement, so they may have
+                    // expired.
                     retrySlots.endBackOff(sentAtNanos);
                 }
                 timeoutsInARow = 0;
@@ -230,7 +243,10 @@ public final class HangUpEvidence {
         }
     }
 
-    /** The remote has acknowledged a retry. That is a <em>recovery</em> if it was the very message that had hung up. */
+    /**
+     * Records that the remote has acknowledged a retry. If it was the same message that had hung up, that is a
+     * <em>recovery</em>: it shows that the closes were transient.
+     */
     public synchronized void retryAccepted(HangUp hangUp, long offset, long now) {
         retrySlots.endSlot(now);
         if (hangUp.byRemote() && hangUp.offset() == offset) {

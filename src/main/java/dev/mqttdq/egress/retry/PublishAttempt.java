@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An asynchronous attempt to publish one message. Its observer must respond to the result with exactly one of the four
- * actions.
+ * An asynchronous attempt to publish one message. Its observer must respond to the result with exactly one of
+ * {@link #settle}, {@link #retryAfter}, {@link #requeue} and {@link #deadLetter}.
  */
 public interface PublishAttempt {
 

@@ -15,7 +15,10 @@ public record PublishFailure(Kind kind, RemoteException cause) {
         INTERRUPTED,
         /** The connection closed while only this message was in flight. */
         INTERRUPTED_ALONE,
-        /** The remote has named its defect, or its {@code hang_up_timeout_s} has expired. */
+        /**
+         * The message is a poison message: the remote has closed the connection with a reason code that names its
+         * defect, or its {@code hang_up_timeout_s} has expired.
+         */
         POISON
     }
 

@@ -9,8 +9,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Paces the retries of a bridge's parked topics. Each retry may close a connection that other topics use, so its
- * senders get one retry slot at a time. Thread-safe; times are monotonic nanoseconds.
+ * Limits how often a bridge retries its <i>parked</i> topics, which were set aside after a {@link HangUp}. Each retry
+ * may close a connection that other topics use, so the bridge's senders take turns, and only one retry begins per
+ * interval, or <i>slot</i>. An <i>untested</i> topic was parked before its suspected message was sent alone.
+ * Thread-safe; times are monotonic nanoseconds.
  */
 public final class RetrySlots {
 
@@ -21,8 +23,8 @@ public final class RetrySlots {
     private static final long RETRY_STEP_NANOS = Duration.ofMillis(100).toNanos();
 
     /**
-     * An untested topic gets at least one in this many slots. It may be healthy, and the expired timeouts of many
-     * poison topics would otherwise take every slot for ever.
+     * An untested topic gets at least one in this many slots. It may be healthy, and the retries of many poison topics
+     * with expired timeouts would otherwise take every slot for ever.
      */
     private static final int SLOTS_PER_UNTESTED = 5;
 
@@ -34,7 +36,7 @@ public final class RetrySlots {
     private int hangUpsInARow;
     private int slotsSinceUntested;
 
-    /** Atomic, because each message reads it. */
+    /** The number of parked topics. It is atomic and not guarded by the lock, because it is read for each message. */
     private final AtomicInteger parkedTopics = new AtomicInteger();
 
     RetrySlots(long now) {
@@ -43,11 +45,11 @@ public final class RetrySlots {
     }
 
     /**
-     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place, also
-     * while it waits for a token or a connection.
+     * Chooses what a sender retries now; null for nothing. A sender with a retry that is due keeps its place in the
+     * queue, also while it waits for its connect budget or for a connection.
      *
-     * @param affordable whether the sender's connect budget can pay for a close
-     * @param bridges the bridges that wait for a token of the sender's connection
+     * @param affordable whether the sender's connect budget allows the reconnect that a failed retry would need
+     * @param bridges the bridges that wait to retry on the sender's connection
      */
     public synchronized <T> @Nullable T nextRetry(
             Object sender, Supplier<Map<T, HangUp>> parked, boolean affordable, RetryTurns bridges, long now) {
@@ -104,7 +106,8 @@ public final class RetrySlots {
     synchronized void hungUp(@Nullable HangUp earlier, long now) {
         hangUpsInARow++;
         if (earlier != null && earlier.isUntested()) {
-            // Healthy topics may be among the untested ones, so only the connect budget paces those.
+            // The next retry may follow at once. Healthy topics may be among the untested ones, so only the connect
+            // budget slows those down.
             endSlot(now);
         } else if (earlier != null) {
             postpone(now);

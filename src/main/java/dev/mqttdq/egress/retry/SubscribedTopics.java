@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * The topics for which a remote has reported a subscriber, as sorted 32-bit hashes of at most 256 KB. A shorter hash
- * would let the removal of one topic remove others. Topics with IDs never return, so it also learns whether new topics
- * have a subscriber, and starts again when it is full. Thread-safe.
+ * The topics for which a remote has reported a subscriber, stored as sorted 32-bit hashes in at most 256 KB. With a
+ * shorter hash, removing one topic would often remove others. Topics that contain IDs never repeat, so the table starts
+ * over when it is full, and it also learns whether new topics usually have a subscriber. Thread-safe.
  */
 public final class SubscribedTopics {
 
@@ -22,7 +22,10 @@ public final class SubscribedTopics {
     private int newTopicsNeeded;
     private long changes;
 
-    /** An empty table. One new topic with a subscriber is enough to expect one for the next, until a topic lacks it. */
+    /**
+     * Creates an empty table. Until a new topic lacks a subscriber, one new topic with a subscriber is enough to expect
+     * one for the next.
+     */
     public SubscribedTopics() {
         this(new byte[0], 1);
     }
@@ -40,7 +43,10 @@ public final class SubscribedTopics {
         this(stored, NEW_TOPICS_NEEDED);
     }
 
-    /** Every PUBACK of every connector calls it, so it hashes outside the lock. */
+    /**
+     * Records that a topic has a subscriber. It is called for every PUBACK of every connector, so it hashes outside the
+     * lock.
+     */
     public void add(String topic) {
         add(hash(topic));
     }

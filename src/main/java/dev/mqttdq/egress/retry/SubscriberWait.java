@@ -3,14 +3,15 @@ package dev.mqttdq.egress.retry;
 import java.time.Duration;
 
 /**
- * The period after a connect in which a connector retries messages that have no subscriber. It ends, because some
- * topics never get one. Only connected time counts. Belongs to the connector's loop.
+ * The period of {@code subscriber_wait_s} after a connect, in which a connector retries messages that have reached no
+ * subscriber. It is limited, because some topics never get one. Only connected time counts. Belongs to the connector's
+ * loop.
  */
 public final class SubscriberWait {
 
     /**
      * The connected time that must pass after a wait before a connect starts another. It equals the longest back-off.
-     * Without it, a flapping link would never settle a topic that has no subscriber.
+     * Without it, a topic that has no subscriber would wait for ever on a flapping link.
      */
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 

@@ -5,7 +5,7 @@ public enum ConnectorState {
     /** Not started, or stopping. */
     STOPPED,
     CONNECTING,
-    /** Connected, and waiting for the {@code SendGate}. */
+    /** Connected, and waiting for the {@code SendGate}, so that replies to the published messages can be received. */
     GATED,
     PUBLISHING,
     /** Completes the exchanges of a resumed session, then reconnects with a new session. */
@@ -44,7 +44,7 @@ public enum ConnectorState {
         return this != STOPPED && this != ROTATING;
     }
 
-    /** A disconnect cancels neither a stop nor a rotation. */
+    /** Whether a disconnect ends this state. It cancels neither a stop nor a rotation. */
     public boolean endsWithConnection() {
         return isPublishing() || this == GATED || this == RESUMING;
     }

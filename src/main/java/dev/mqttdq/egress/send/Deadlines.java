@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a bridge's {@code deadline} to a stored message, whose {@link Origin} has the moment from which it counts. A
- * resent, replayed or imported message has no such moment, and is late.
+ * Applies a bridge's {@code deadline} to a stored message. The message's {@link Origin} records the moment from which
+ * the deadline counts. A resent, replayed or imported message has no such moment, and always counts as late.
  */
 final class Deadlines {
 

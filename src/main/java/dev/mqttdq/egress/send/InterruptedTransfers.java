@@ -16,16 +16,19 @@ import org.jspecify.annotations.Nullable;
  * Keeps a large message from restarting without end on a link that is cut before it can arrive. MQTT cannot resume a
  * packet, so each attempt costs all the bytes sent so far.
  *
- * <p>After two interruptions, the message and the later ones of its order key wait until a connection has lasted twice
- * as long as its longest attempt. Without such a connection, it gets one attempt an hour; a smaller message gets them
- * more often. Belongs to the connector's loop.
+ * <p>After two interruptions, the message and the later ones that must stay behind it wait until a connection has
+ * lasted twice as long as its longest attempt. Without such a connection, it gets one attempt an hour; a smaller
+ * message gets them more often. Belongs to the connector's loop.
  */
 final class InterruptedTransfers {
 
     /** A smaller message costs little to repeat. */
     static final int LARGE_BYTES = 32 << 10;
 
-    /** A shorter attempt points to the remote's reaction rather than to a slow link. */
+    /**
+     * A shorter attempt is not counted, because it suggests that the remote has closed the connection on the message,
+     * rather than a slow link.
+     */
     private static final long MIN_ATTEMPT_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final int FREE_INTERRUPTIONS = 2;
@@ -57,7 +60,7 @@ final class InterruptedTransfers {
 
         private int interruptions;
 
-        /** How long a connection must have lasted. */
+        /** How long a connection must have lasted before the message is sent on it. */
         private long stableNanos;
 
         /** Whether a connection has ended without this message since its last attempt. */
@@ -74,7 +77,10 @@ final class InterruptedTransfers {
             expiresAtNanos = expiry == null ? null : delivery.sentAtNanos() + TimeUnit.SECONDS.toNanos(expiry);
         }
 
-        /** Replaces any earlier delay. An expired message must not keep others waiting. */
+        /**
+         * Holds the message for a delay, replacing any earlier one. The delay ends at the message's expiry at the
+         * latest, because an expired message must not keep others waiting.
+         */
         void hold(Holds holds, long delayNanos, long now) {
             long nanos = expiresAtNanos == null ? delayNanos : Math.min(delayNanos, expiresAtNanos - now);
             String key = holds.keyOf(message, Hold.INTERRUPTED);
@@ -109,7 +115,7 @@ final class InterruptedTransfers {
      * Records the end of a connection.
      *
      * @param oldest the packet that was being transferred; null for none
-     * @param attemptNanos for how long
+     * @param attemptNanos for how long it had been transferred
      */
     void closed(@Nullable Transmission oldest, long attemptNanos, long lifetimeNanos, long now) {
         transfers.keySet().removeIf(message -> message.feed().hasPassed(message.offset()));
@@ -156,7 +162,7 @@ final class InterruptedTransfers {
             long retryNanos = Math.min(
                     MAX_WAIT_NANOS,
                     Duration.ofSeconds(transfer.bytes / RETRY_BYTES_PER_SECOND).toNanos());
-            // A retry has its best chance at the start of a connection.
+            // A due retry is sent at once, because it has its best chance at the start of a connection.
             boolean isDue = previousLifetimeNanos >= transfer.stableNanos || now - lastInterruptionNanos >= retryNanos;
             if (transfer.isHeld()) {
                 long wait = isDue ? 0 : Math.min(transfer.stableNanos, MAX_WAIT_NANOS);

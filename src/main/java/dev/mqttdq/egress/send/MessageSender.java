@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends each message as a packet of its own. Messages that the {@code ClosePolicy} suspects are sent one at a time. A
- * suspect that is alone at a close parks its topic, and is retried alone in a retry slot. Belongs to the connector's
- * loop.
+ * Sends each message as a packet of its own. Messages that were in flight at repeated closes of the connection are
+ * <i>suspects</i>, and are sent one at a time to find a poison message. If the connection closes while a suspect is
+ * alone in flight (a {@link HangUp}), its topic is <i>parked</i>: it waits while other topics continue, and is retried
+ * alone when the {@code RetrySlots} allow it. Belongs to the connector's loop.
  */
 public final class MessageSender extends Sender<Delivery> {
 
@@ -46,10 +47,13 @@ public final class MessageSender extends Sender<Delivery> {
     /** The status reports that messages are sent one at a time only if that lasts this long. */
     private static final long RESTRICTION_VISIBLE_NANOS = Duration.ofSeconds(5).toNanos();
 
-    /** With {@code live_first}, new messages go first while the next message of the history is at least this old. */
+    /** With {@code live_first}, new messages go first while the next message of the backlog is at least this old. */
     private static final long BACKLOG_MILLIS = 1_000;
 
-    /** A message that expires within this time is not charged to the pace, so that it does not delay the next. */
+    /**
+     * A message that expires within this time does not count toward the automatic rate limit for a backlog (the
+     * <i>pace</i>), so that it does not delay the next.
+     */
     private static final long EXPIRES_SOON_MILLIS = 5_000;
 
     private static final DeliveryProblem RESTRICTED = new DeliveryProblem(
@@ -64,7 +68,10 @@ public final class MessageSender extends Sender<Delivery> {
     /** The retry of a parked topic. Nothing follows it until its result. */
     private @Nullable Delivery retry;
 
-    /** Whether this sender's only message was in flight among those of other users at the last close. */
+    /**
+     * Whether this sender's only message was in flight among those of other publishers on a shared connection at the
+     * last close.
+     */
     private boolean interruptedAmongOthers;
 
     private boolean connected;
@@ -163,7 +170,8 @@ public final class MessageSender extends Sender<Delivery> {
 
     private Map<Runnable, HangUp> awaitingSlot() {
         Map<Runnable, HangUp> parked = new LinkedHashMap<>();
-        // A restricted sender could not use its slot now, and would later send two retries in one interval.
+        // A sender that is already sending one message at a time could not use a slot now, and would later send two
+        // retries in one interval.
         if (!isRestricted()) {
             feeds.forEach(feed -> feed.addAwaitingSlot(parked));
         }
@@ -244,7 +252,8 @@ public final class MessageSender extends Sender<Delivery> {
         } else if (action == Action.RESEND_UNSUSPECTED) {
             feeds.forEach(PartitionFeed::clearSuspects);
         }
-        // As after a rejection, parking does not rewind: each retry would read the parked backlog again.
+        // Parking does not read the partition again from the start, just as a rejection does not. Otherwise each retry
+        // would read the whole parked backlog.
         if (action != Action.PARK && action != Action.DEAD_LETTER) {
             requeue(reason);
         }
@@ -278,8 +287,8 @@ public final class MessageSender extends Sender<Delivery> {
         }
         Delivery begunRetry = retry != null && deliveries.remove(retry) ? retry : null;
         if (!deliveries.isEmpty()) {
-            // Sending alone blocks all users of a shared connection for a round trip. Do so only for a suspect that was
-            // in flight among their messages.
+            // Sending alone blocks all publishers on a shared connection for a round trip. Do so only for a suspect
+            // that was in flight among their messages.
             transmit(connection, onlySuspects && interruptedAmongOthers, deliveries);
         }
         if (begunRetry != null) {
@@ -290,8 +299,8 @@ public final class MessageSender extends Sender<Delivery> {
         if (throttled) {
             pump.runWithin(Duration.ofNanos(flow.throttledFor(now)));
         }
-        // A rate limit leaves messages on disk, where keep = latest can still replace them. With live_first, the
-        // history must be ready for its turn, because new messages could use every permit.
+        // Nothing is read under a rate limit, so that messages stay on disk, where keep = latest can still replace
+        // them. With live_first, the backlog must be ready for its turn, because new messages could use every permit.
         if (!throttled || settings.liveFirst()) {
             feeds.forEach(feed -> feed.replenish(feed.readSize(window.readAhead(now))));
         }
@@ -316,7 +325,8 @@ public final class MessageSender extends Sender<Delivery> {
             }
             return false;
         }
-        // The pace leaves room for the history. Under any other limit, new messages could take all of the link.
+        // New messages and the backlog alternate, because new messages could otherwise take all of the link. The pace
+        // needs no such rule, because it leaves room for the backlog.
         StoredMessage stored = feed.next(settings.liveFirst() && !flow.isPaced());
         if (stored == null) {
             flow.returnPermit();
@@ -355,7 +365,10 @@ public final class MessageSender extends Sender<Delivery> {
         }
     }
 
-    /** Lets a topic that may close the connection wait for the connect budget, so that the others need not. */
+    /**
+     * Parks a topic that may close the connection, while the connect budget allows no reconnect or the accepted topics
+     * go first. The other topics then need not wait. Returns whether it has parked the topic.
+     */
     private boolean parkIfRisky(PartitionFeed feed, StoredMessage stored, long now) {
         if (acceptedTopics.contains(stored.message().topic()) || feed.hangUp(stored) != null) {
             return false;

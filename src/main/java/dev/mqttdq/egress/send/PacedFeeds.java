@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The feeds of one connector that follow the {@link DrainPace}. The others are not delayed. A feed stays paced until it
- * is empty, because the young end of its backlog would otherwise leave as one burst. Belongs to the connector's loop.
+ * The partitions of one connector that are <i>paced</i>: they send a backlog at the rate of the {@link DrainPace}. The
+ * others are not delayed. A partition stays paced until it is empty, because the newest part of its backlog would
+ * otherwise leave as one burst. Belongs to the connector's loop.
  */
 final class PacedFeeds {
 
@@ -39,7 +40,8 @@ final class PacedFeeds {
         boolean isYoung = ageMillis < DrainPace.LIVE_MILLIS;
         boolean mayBeBacklog = isYoung && pace.isSourceBacklogArriving(nowNanos);
         if (mayBeBacklog && feed.isFilledTo(0.5)) {
-            // The source broker's backlog could overflow the partition before the pace has followed it.
+            // Pacing stops, because the source broker's backlog could overflow the partition before the pace has risen
+            // to match it.
             dueAtNanos.remove(feed);
         } else if (paced || !isYoung || mayBeBacklog) {
             long wait = pace.charge(feed.queue(), nowNanos).toNanos();

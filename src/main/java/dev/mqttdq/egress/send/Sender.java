@@ -45,7 +45,8 @@ import org.springframework.messaging.support.GenericMessage;
 /**
  * Fills a connector's {@link InflightWindow} from its partitions, within the limits of {@link FlowControl}. It sends
  * packets into the outbound flow, where the {@link RetryAdvice} handles each result. A subclass decides what a packet
- * carries.
+ * carries. A suspected poison message is sent alone; if the connection closes then (a {@link HangUp}), its topic or
+ * partition is <i>parked</i> until a retry.
  *
  * <p>Belongs to the connector's loop. Any thread may call {@link #flowStats} and {@link #lastProgressNanos}.
  */
@@ -75,7 +76,10 @@ public abstract class Sender<T extends Transmission> implements Workload {
     public record Parts(
             ConnectorContext context, SerialLoop loop, PartitionFeeds feeds, CoalescedTask pump, Owner owner) {}
 
-    /** Finding a topic costs up to six connects, so beyond this many the search is paced by the connect budget. */
+    /**
+     * Finding a poison message costs up to six connects, so with this many parked topics the connect budget slows the
+     * search down.
+     */
     private static final int FEW_PARKED_TOPICS = 10;
 
     private static final DeliveryProblem TRANSIENT_CLOSES = new DeliveryProblem(
@@ -102,7 +106,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     protected BridgeSettings settings;
     protected Connack limits = Connack.UNLIMITED;
-    /** The verdict on the last close. Reset when the remote responds. */
+    /** What the {@link ClosePolicy} has decided at the last close. It is reset when the remote responds. */
     private Action lastAction = Action.RESEND;
 
     /** Whether the settings have changed since the last close, so that a retry is likely to succeed. */
@@ -110,14 +114,17 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     private int parkedTopics;
 
-    /** As of the last {@link #checkAckTimeout}. */
+    /** Whether the connection was still transferring data at the last {@link #checkAckTimeout}. */
     private boolean transferring;
 
     private boolean retryFailed;
     private @Nullable DeliveryProblem hangUpProblem;
     private long connectedAt;
 
-    /** Since when the oldest packet in flight may have had the link to itself. */
+    /**
+     * The time of the last response or connect. The oldest packet in flight can have been transferring since then at
+     * most.
+     */
     private long lastResponseAt;
 
     private long bytesCounted;
@@ -149,7 +156,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
         return inflight.isEmpty() ? null : inflight.iterator().next();
     }
 
-    /** Messages sent but not settled. */
+    /** The messages that were sent and have not left the queue yet. */
     public long inflightMessages() {
         return inflight.size();
     }
@@ -235,11 +242,14 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     @Override
     public final boolean suspendSession() {
-        // A resumed session would repeat the message at once.
+        // A large message whose transfer must wait for a stable connection is not kept, because a resumed session would
+        // repeat it at once.
         return !transfers.closedOnHeld() && owner.suspendSession();
     }
 
-    /** Whether a suspect or a retry may be sent now. */
+    /**
+     * Whether a message may be sent that is likely to close the connection: a suspected poison message, or its retry.
+     */
     protected final boolean canAffordHangUp() {
         return reconfigured || (!hangUps.acceptedTopics().holdsRetries(now()) && owner.canAffordHangUp());
     }
@@ -397,8 +407,8 @@ public abstract class Sender<T extends Transmission> implements Workload {
     }
 
     /**
-     * Waiting for messages, for an operator, or for a rate limit that other connectors use up is not a stall. Neither
-     * is the transfer of a large message. Call it periodically.
+     * Updates {@link #lastProgressNanos}; call it periodically. Waiting for messages, for an operator, or for a rate
+     * limit that other connectors use up is not a stall. Neither is the transfer of a large message.
      */
     public final void sampleProgress(boolean paused, boolean healthy) {
         Transmission oldest = oldestInflight();
@@ -441,7 +451,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     }
 
     /**
-     * A PUBREC shows that the link works, but only while no topic is parked. Otherwise a remote that closes the
+     * Reports a PUBREC as progress of the link, but only while no topic is parked. Otherwise a remote that closes the
      * connection on every PUBREL would cause reconnects without a back-off.
      */
     final void receivedPubrec() {

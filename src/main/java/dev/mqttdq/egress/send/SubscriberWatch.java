@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code subscriber_wait_s} for one connector. It learns which topics have a subscriber, and decides which
- * messages wait for one after a connect. Only the PUBACK of MQTT 5 reports a subscriber. Belongs to the connector's
- * loop.
+ * messages wait for one after a connect. A topic is <i>known</i> if it has had a subscriber before. Only the PUBACK of
+ * MQTT 5 reports whether there is one. Belongs to the connector's loop.
  */
 final class SubscriberWatch {
 
     /**
      * After a connect, the response for an unknown topic may arrive before those for the known topics, which decide
-     * whether it waits. It is kept open for at most this long.
+     * whether it waits. That decision is postponed for at most this long.
      */
     private static final long FIRST_RESPONSES_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -51,7 +51,10 @@ final class SubscriberWatch {
     private boolean reportsSubscribers;
     private long connectedAtNanos;
 
-    /** True from a rewind until the next message is sent. That message may belong to a known topic. */
+    /**
+     * True from the start, or from the return of all messages to the store, until the next message is sent. That
+     * message may belong to a known topic.
+     */
     private boolean isStarting;
 
     /** Whether any of the held topics has had a subscriber before. */
@@ -100,7 +103,8 @@ final class SubscriberWatch {
             found = false;
         }
         period.connected(moved, nowNanos);
-        // The first subscriber that is found releases all held keys. That must not happen again at each reconnect.
+        // Keep the flag while messages are held. The first subscriber that is found releases all of them, which must
+        // not happen again at each reconnect.
         found &= moved || !unheard.isEmpty();
         if (period.isActive()) {
             failedAtNanos = null;
@@ -146,7 +150,10 @@ final class SubscriberWatch {
         return reportsSubscribers && delivery.publish().qos() == Qos.AT_LEAST_ONCE;
     }
 
-    /** A written {@code subscriber_wait_s} expects a subscriber for every topic. */
+    /**
+     * Whether the topic is expected to have a subscriber. If {@code subscriber_wait_s} is set to a number, every topic
+     * is.
+     */
     private boolean isKnown(Delivery delivery) {
         return !automatic || subscribed.contains(delivery.publish().topic());
     }
@@ -168,8 +175,8 @@ final class SubscriberWatch {
     }
 
     /**
-     * Whether a delivery that has reached no subscriber is retried. The remote keeps a retained message anyway, and the
-     * last allowed attempt counts as delivered, so that waiting makes no dead letter.
+     * Whether a delivery that has reached no subscriber is retried. A retained message is not, because the remote keeps
+     * it anyway. The last allowed attempt counts as delivered, so that waiting never causes a dead letter.
      */
     boolean waits(Delivery delivery, BridgeSettings settings) {
         OutboundPublish publish = delivery.publish();
@@ -200,7 +207,7 @@ final class SubscriberWatch {
             outcomes.countNoSubscribers(1);
             outcomes.published(overtaken.feed, overtaken.message, overtaken.sentAtNanos(), overtaken.record());
         });
-        // The subscriber of a test message is the probe, which does not return.
+        // Nothing is learned from a test message, because its subscriber is the test itself, which does not come back.
         if (reportsSubscriber(delivery) && !delivery.isTest()) {
             learn(delivery, nowNanos);
         }
@@ -218,7 +225,8 @@ final class SubscriberWatch {
         if (!delivery.hadNoSubscribers()) {
             subscribed.add(topic);
         } else if (!delivery.publish().retain() && server.equals(remote.broker())) {
-            // A topic without a subscriber at a fallback server must still wait at the primary.
+            // This applies only at the primary server. A topic without a subscriber at a fallback server must still
+            // wait at the primary.
             if (hasWaitedInVain(delivery.message, nowNanos)) {
                 subscribed.remove(topic);
             }

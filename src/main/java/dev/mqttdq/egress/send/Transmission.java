@@ -30,7 +30,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         IN_FLIGHT,
         /** The result is known. */
         COMPLETED,
-        /** Its messages are settled, dead-lettered or due for a retry. */
+        /** Its messages are removed from the queue, dead-lettered or due for a retry. */
         RESOLVED
     }
 
@@ -118,7 +118,10 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         leaveLink(true);
     }
 
-    /** QoS 0 gives no round-trip time, because its confirmation is delayed. */
+    /**
+     * Frees the packet's room on the link. A QoS 0 packet gives no round-trip time, because its confirmation is
+     * delayed.
+     */
     private void leaveLink(boolean acknowledged) {
         if (onLink) {
             onLink = false;
@@ -131,7 +134,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         if (rejection == null) {
             complete(null);
         } else {
-            // With the bridge's name in the log lines.
+            // This runs on the loop, so that the log lines carry the bridge's name.
             sender.loop.runNow(() -> complete(new PublishFailure(PublishFailure.Kind.REJECTED, rejection)));
         }
     }
@@ -159,7 +162,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         }
     }
 
-    /** Precedes each of the four actions. */
+    /** Must be called by each of {@link #settle}, {@link #retryAfter}, {@link #requeue} and {@link #deadLetter}. */
     protected final void resolve() {
         Assert.state(state == State.COMPLETED, "a delivery is resolved twice, or before its result");
         state = State.RESOLVED;

@@ -16,19 +16,20 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Holds the messages that have reached no subscriber. The held keys take turns to send one message as a
- * <em>probe</em>, so that the repeats grow neither with their number nor with the reconnects. Belongs to the
- * connector's loop.
+ * Holds back the messages that have reached no subscriber, by <em>key</em>: a topic, or a whole partition. The held
+ * keys take turns to resend one message as a <em>probe</em>, so that the number of repeats grows neither with the keys
+ * nor with the reconnects. Belongs to the connector's loop.
  */
 final class UnheardMessages {
 
     private static final long FIRST_PROBE_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** Each probe can run a rule at the remote again, so the interval doubles up to this. */
+    /** The interval between probes doubles up to this, because each probe can trigger a rule at the remote again. */
     private static final long MAX_PROBE_NANOS = Duration.ofSeconds(16).toNanos();
 
     /**
-     * A partition stops waiting as a whole at this part of its size limit, or it would drop messages of other topics.
+     * A partition stops waiting as a whole when it reaches this part of its size limit. It would otherwise overflow,
+     * and drop messages of other topics.
      */
     private static final double NEARLY_FULL = 0.9;
 
@@ -45,7 +46,7 @@ final class UnheardMessages {
     /** The held keys in the order of their probes, and whether each is known to have had a subscriber. */
     private final Map<Key, Boolean> held = new LinkedHashMap<>();
 
-    /** By key, the held messages that later ones of the key have followed, and those are still in flight. */
+    /** By key, the held messages after which later messages of that key are still in flight. */
     private final Map<Key, List<Delivery>> followed = new HashMap<>();
 
     private long probeNanos;
@@ -103,8 +104,8 @@ final class UnheardMessages {
     /**
      * The remote has accepted a message that does not wait.
      *
-     * @param overtaken settles an earlier message that can no longer arrive in order. The remote has accepted that one
-     *     too, so it is as delivered as it would be without a wait.
+     * @param overtaken removes an earlier message from the queue that cannot arrive in order any more. The remote has
+     *     accepted that one too, so it counts as delivered, as it would without a wait.
      */
     void accepted(Delivery delivery, Consumer<Delivery> overtaken) {
         if (held.isEmpty() && followed.isEmpty()) {
@@ -132,7 +133,7 @@ final class UnheardMessages {
         }
         held.keySet().stream().filter(key -> !key.mayWait()).toList().forEach(this::release);
         held.keySet().removeIf(key -> !key.feed.holds().contains(key.key, reason));
-        // An unknown topic may never get a subscriber, so its probe says less.
+        // A topic that has had a subscriber is probed first. Any other may never get one, so its probe shows less.
         held.entrySet().stream()
                 .filter(entry -> entry.getKey().feed.isRetryable(entry.getKey().key))
                 .max(Comparator.comparing(Map.Entry::getValue))
