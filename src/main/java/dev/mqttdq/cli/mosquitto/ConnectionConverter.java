@@ -30,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionConverter {
 
-
     /** The shortest keep-alive. mosquitto raises any lower value to this one, including 0. */
     private static final int MIN_KEEPALIVE_SECONDS = 5;
 
