@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code @Min}, {@code @Max} and {@code @Pattern} constrain it beyond its Java type ({@link SettingType}), and
  *       so does {@code @Syntax};
  *   <li>a default that depends on other settings is a row of {@link DerivedDefaults};
- *   <li>{@link Live} and {@link Outbound} limit the {@link ReloadEffect} of a change;
+ *   <li>{@code Live} and {@link Outbound} limit the {@link ReloadEffect} of a change;
  *   <li>a record is a group, whose key and a dot prefix the keys of its settings; a map has items by name, and a list
  *       of records has them by position; a broker is referenced by name;
  *   <li>{@code @param} describes it; the reference page is generated from that text.

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Binds a message queue, or the options of all queues, from a plain tree with the configuration's keys, such as a REST
  * body or a stored definition. Variables are not substituted, and read-only fields are skipped. An
- * {@link InvalidConfigurationException} lists all problems at once.
+ * {@code InvalidConfigurationException} lists all problems at once.
  */
 public final class MessageQueueReader {
 
