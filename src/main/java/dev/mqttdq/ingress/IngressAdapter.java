@@ -103,7 +103,7 @@ public final class IngressAdapter extends SourceAdapter {
 
     /**
      * Sets the bridge's {@code deadline}. Unless it is zero, the sessions then establish the age of each message (see
-     * {@link SourceDeadline}). Call it before the start.
+     * {@code SourceDeadline}). Call it before the start.
      */
     public void setDeadline(Duration deadline) {
         this.deadline = deadline;
