@@ -44,7 +44,7 @@ import org.springframework.messaging.support.GenericMessage;
 
 /**
  * Fills a connector's {@link InflightWindow} from its partitions, within the limits of {@link FlowControl}. It sends
- * packets into the outbound flow, where the {@link RetryAdvice} handles each result. A subclass decides what a packet
+ * packets into the outbound flow, where the {@code RetryAdvice} handles each result. A subclass decides what a packet
  * carries. A suspected poison message is sent alone; if the connection closes then (a {@link HangUp}), its topic or
  * partition is <i>parked</i> until a retry.
  *
