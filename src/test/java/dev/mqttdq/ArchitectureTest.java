@@ -63,7 +63,7 @@ class ArchitectureTest {
 
     /** From the bottom to the top; a package may import those of lower levels only. */
     private static final List<List<String>> LEVELS = List.of(
-            List.of("message", "loop", "file", "version", "startup"),
+            List.of("message", "cache", "loop", "file", "version", "startup"),
             List.of("key", "batch", "status"),
             List.of("config", "response"),
             List.of("store", "mqtt", "login"),

@@ -1,12 +1,12 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.SiteTag;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
@@ -30,7 +30,7 @@ public final class Echoes {
     /**
      * The tags that have come back on their own topic, oldest first. The broker has evidently not rewritten that topic.
      */
-    private final Set<SiteTag> returned = new LinkedHashSet<>();
+    private final Set<SiteTag> returned = BoundedMap.newSet(MAX_REMEMBERED);
 
     public Echoes(ClientRuntime runtime, SourceMonitor monitor) {
         this.runtime = runtime;
@@ -43,7 +43,7 @@ public final class Echoes {
         SiteTag tag = Hops.tagOf(site, properties);
         if (tag != null) {
             if (tag.isForTopic(topic)) {
-                remember(tag);
+                returned.add(tag);
             } else if (returned.contains(tag) || topic.equals(properties.responseTopic())) {
                 return false;
             } else {
@@ -55,12 +55,6 @@ public final class Echoes {
         }
         monitor.countEcho();
         return true;
-    }
-
-    private void remember(SiteTag tag) {
-        if (returned.add(tag) && returned.size() > MAX_REMEMBERED) {
-            returned.remove(returned.iterator().next());
-        }
     }
 
     /**

@@ -1,8 +1,8 @@
 package dev.mqttdq.login;
 
+import dev.mqttdq.cache.BoundedMap;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
@@ -19,15 +19,7 @@ final class LoginThrottle {
     private static final int SOURCES = 2000;
 
     private final LongSupplier nanoTime;
-    private final Map<String, Past> sources = new LinkedHashMap<>(16, 0.75f, true) {
-
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Past> eldest) {
-            return size() > SOURCES;
-        }
-    };
+    private final BoundedMap<String, Past> sources = new BoundedMap<>(SOURCES);
 
     LoginThrottle(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -41,6 +33,7 @@ final class LoginThrottle {
 
     private Past past(String source) {
         Past past = sources.computeIfAbsent(source, unknown -> new Past());
+        sources.putLast(source, past);
         long now = nanoTime.getAsLong();
         past.wrong.values().removeIf(since -> now - since >= MEMORY.toNanos());
         return past;

@@ -1,12 +1,12 @@
 package dev.mqttdq.queues;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -35,7 +35,7 @@ final class Evictions implements QueueCounters.EvictionObserver {
      *
      * @param groups the time at which each group last lost a message, the most recent last
      */
-    private record Recent(RepeatedWarning warning, Map<String, Long> groups) {}
+    private record Recent(RepeatedWarning warning, BoundedMap<String, Long> groups) {}
 
     Evictions(Supplier<String> queue, Predicate<DropReason> deadLettered, LongSupplier nanoTime) {
         this.queue = queue;
@@ -69,16 +69,11 @@ final class Evictions implements QueueCounters.EvictionObserver {
 
     private synchronized Recent remember(DropReason reason, @Nullable String group) {
         Recent recent = byReason.computeIfAbsent(
-                reason, any -> new Recent(new RepeatedWarning(nanoTime), new LinkedHashMap<>()));
+                reason, any -> new Recent(new RepeatedWarning(nanoTime), new BoundedMap<>(NAMED_GROUPS)));
         if (group != null) {
             long now = nanoTime.getAsLong();
-            Map<String, Long> groups = recent.groups();
-            groups.remove(group);
-            groups.values().removeIf(at -> now - at > WarningKind.EVENT_VISIBLE.toNanos());
-            if (groups.size() == NAMED_GROUPS) {
-                groups.remove(groups.keySet().iterator().next());
-            }
-            groups.put(group, now);
+            recent.groups().values().removeIf(at -> now - at > WarningKind.EVENT_VISIBLE.toNanos());
+            recent.groups().putLast(group, now);
         }
         return recent;
     }

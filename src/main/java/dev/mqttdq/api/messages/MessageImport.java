@@ -2,6 +2,7 @@ package dev.mqttdq.api.messages;
 
 import static dev.mqttdq.api.ApiErrors.badRequest;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.queues.QueueOperations;
@@ -18,7 +19,6 @@ import java.io.OutputStream;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,7 +56,7 @@ final class MessageImport {
      * The first line that each recent import has not stored yet, oldest import first. A client that has missed a
      * response sends that part again, and only the service knows how much of it was stored. Guarded by {@link #turn}.
      */
-    private final Map<@Nullable String, Long> nextLines = new LinkedHashMap<>();
+    private final BoundedMap<@Nullable String, Long> nextLines = new BoundedMap<>(MAX_REMEMBERED);
 
     private final MessageClock clock;
 
@@ -100,19 +100,12 @@ final class MessageImport {
                 result = store(lines, repeated, target, values);
             }
             if (id != null && !lines.isEmpty()) {
-                remember(id, Objects.requireNonNullElse(result.nextLine(), lines.get(lines.size() - 1).number + 1));
+                nextLines.putLast(
+                        id, Objects.requireNonNullElse(result.nextLine(), lines.get(lines.size() - 1).number + 1));
             }
             return result;
         } finally {
             turn.release();
-        }
-    }
-
-    private void remember(String id, long nextLine) {
-        nextLines.remove(id);
-        nextLines.put(id, nextLine);
-        if (nextLines.size() > MAX_REMEMBERED) {
-            nextLines.remove(nextLines.keySet().iterator().next());
         }
     }
 

@@ -1,8 +1,8 @@
 package dev.mqttdq.config.source;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.file.JsonStateFile;
 import java.nio.file.Path;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +25,7 @@ public final class ConfigMapVersions {
     private final ConfigFile file;
     private final JsonStateFile<Stored> stored;
     /** Fingerprints of superseded versions that the mount may still show, oldest first. */
-    private final Set<String> outdated = new LinkedHashSet<>();
+    private final Set<String> outdated = BoundedMap.newSet(MAX_OUTDATED);
 
     private ConfigMapSnapshot newest;
     private @Nullable ConfigMapSnapshot lastGood;
@@ -121,8 +121,8 @@ public final class ConfigMapVersions {
     }
 
     private void markOutdated(ConfigMapSnapshot snapshot) {
-        if (!snapshot.equals(newest) && outdated.add(snapshot.fingerprint()) && outdated.size() > MAX_OUTDATED) {
-            outdated.remove(outdated.iterator().next());
+        if (!snapshot.equals(newest)) {
+            outdated.add(snapshot.fingerprint());
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.mqttdq.ingress.direct;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.status.Warning;
 import dev.mqttdq.status.WarningKind;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,7 +26,7 @@ public final class ClientProblems {
     private record Problem(Warning warning, List<String> flows, long atNanos) {}
 
     /** The problems by kind, and within each kind by client, oldest first. */
-    private final Map<Group, Map<Subject, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
+    private final Map<Group, BoundedMap<Subject, Problem>> groups = new TreeMap<>(Comparator.comparing(Group::kind)
             .thenComparing(Group::degraded)
             .thenComparing(Group::lost, Comparator.reverseOrder()));
 
@@ -39,14 +39,9 @@ public final class ClientProblems {
      *     none
      */
     public synchronized void add(String client, Warning warning, List<String> flows, long nowNanos) {
-        Map<Subject, Problem> group = groups.computeIfAbsent(
-                new Group(warning.kind(), warning.degraded(), warning.lost()), any -> new LinkedHashMap<>());
-        Subject subject = new Subject(client, flows);
-        group.remove(subject);
-        group.put(subject, new Problem(warning, flows, nowNanos));
-        if (group.size() > MAX_CLIENTS) {
-            group.remove(group.keySet().iterator().next());
-        }
+        Group group = new Group(warning.kind(), warning.degraded(), warning.lost());
+        groups.computeIfAbsent(group, any -> new BoundedMap<>(MAX_CLIENTS))
+                .putLast(new Subject(client, flows), new Problem(warning, flows, nowNanos));
     }
 
     public synchronized void remove(String client, WarningKind kind) {

@@ -1,11 +1,11 @@
 package dev.mqttdq.listener.consume;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +63,7 @@ public final class MissingSubscriptions {
     private final RandomGenerator random;
 
     /** The clients to check, each with the time at which it was added, the earliest first. */
-    private final Map<Client, Long> waiting = new LinkedHashMap<>();
+    private final Map<Client, Long> waiting = new BoundedMap<>(MAX_CLIENTS);
 
     private final Set<Client> checking = new LinkedHashSet<>();
     private boolean scheduled;
@@ -78,9 +78,7 @@ public final class MissingSubscriptions {
 
     public void watch(Client client) {
         waiting.putIfAbsent(client, loop.nanoTime());
-        if (waiting.size() > MAX_CLIENTS) {
-            waiting.remove(waiting.keySet().iterator().next());
-        }
+
         schedule();
     }
 

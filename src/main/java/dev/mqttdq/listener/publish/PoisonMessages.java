@@ -1,9 +1,9 @@
 package dev.mqttdq.listener.publish;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ final class PoisonMessages {
     private final LongSupplier nanoTime;
 
     /** When each poison message was detected, by its fingerprint, oldest first. */
-    private final Map<Long, Long> foundAtNanos = new LinkedHashMap<>();
+    private final Map<Long, Long> foundAtNanos = new BoundedMap<>(CAPACITY);
 
     PoisonMessages(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -35,9 +35,6 @@ final class PoisonMessages {
 
     void add(InboundPublish publish) {
         foundAtNanos.put(fingerprint(publish), nanoTime.getAsLong());
-        if (foundAtNanos.size() > CAPACITY) {
-            foundAtNanos.remove(foundAtNanos.keySet().iterator().next());
-        }
     }
 
     boolean contains(InboundPublish publish) {

@@ -1,11 +1,10 @@
 package dev.mqttdq.listener.publish;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.listener.publish.Publication.Outcome;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +16,10 @@ public final class RepeatedPublishes {
 
     private record Original(long checksum, int connection, Publication publication) {}
 
-    private final int capacity;
-
     /** The QoS 2 messages that await their PUBREL. This map and {@link #unstored} are by packet ID, oldest first. */
-    private final Map<Integer, Original> unreleased = new LinkedHashMap<>(2);
+    private final BoundedMap<Integer, Original> unreleased;
 
-    private final Map<Integer, Original> unstored = new LinkedHashMap<>(2);
+    private final BoundedMap<Integer, Original> unstored;
     private int connection;
 
     /**
@@ -32,7 +29,8 @@ public final class RepeatedPublishes {
      *     causes a duplicate.
      */
     public RepeatedPublishes(int capacity) {
-        this.capacity = capacity;
+        unreleased = new BoundedMap<>(capacity);
+        unstored = new BoundedMap<>(capacity);
     }
 
     /**
@@ -54,16 +52,8 @@ public final class RepeatedPublishes {
 
     /** Records a QoS 1 or 2 message that is not a repeat. */
     public void add(InboundPublish publish, Publication publication) {
-        Map<Integer, Original> originals = publish.qos() == Qos.EXACTLY_ONCE ? unreleased : unstored;
-        remember(originals, publish.packetId(), new Original(publish.checksum(), connection, publication));
-    }
-
-    private void remember(Map<Integer, Original> originals, int packetId, Original original) {
-        originals.remove(packetId);
-        originals.put(packetId, original);
-        if (originals.size() > capacity) {
-            originals.remove(originals.keySet().iterator().next());
-        }
+        BoundedMap<Integer, Original> originals = publish.qos() == Qos.EXACTLY_ONCE ? unreleased : unstored;
+        originals.putLast(publish.packetId(), new Original(publish.checksum(), connection, publication));
     }
 
     /** Frees the oldest messages that have their outcome and await no PUBREL. */
@@ -88,7 +78,7 @@ public final class RepeatedPublishes {
         if (!resumed) {
             unreleased.forEach((packetId, original) -> {
                 if (original.publication.outcome() == Outcome.PENDING) {
-                    remember(unstored, packetId, original);
+                    unstored.putLast(packetId, original);
                 }
             });
             unreleased.clear();

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.report;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.queue.ClientActivity;
@@ -7,7 +8,6 @@ import dev.mqttdq.response.queue.ClientActivity.Refused;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -98,12 +98,13 @@ public final class ClientHistory {
 
     /** Each map is by name, with the least recently changed first. */
     private static final class Tables {
-        private final MemoryBudget memory;
-        private final Map<String, Connection> connections = new LinkedHashMap<>();
-        private final Map<Action, Map<String, Refused>> refusals = new EnumMap<>(Action.class);
+        private final long maxRefusals;
+        private final BoundedMap<String, Connection> connections;
+        private final Map<Action, BoundedMap<String, Refused>> refusals = new EnumMap<>(Action.class);
 
         Tables(MemoryBudget memory) {
-            this.memory = memory;
+            connections = new BoundedMap<>(memory.heapBytes() / HEAP_BYTES_PER_CONNECTION);
+            maxRefusals = memory.heapBytes() / HEAP_BYTES_PER_REFUSAL;
         }
 
         void add(String name, long loginMillis, long disconnectMillis) {
@@ -111,20 +112,13 @@ public final class ClientHistory {
             // close must not replace the entry of the new connection.
             Connection known = connections.get(name);
             if (disconnectMillis == 0 || known == null || known.loginMillis <= loginMillis) {
-                put(connections, name, new Connection(loginMillis, disconnectMillis), HEAP_BYTES_PER_CONNECTION);
+                connections.putLast(name, new Connection(loginMillis, disconnectMillis));
             }
         }
 
         void add(String name, Action action, Refused refusal) {
-            put(refusals.computeIfAbsent(action, any -> new LinkedHashMap<>()), name, refusal, HEAP_BYTES_PER_REFUSAL);
-        }
-
-        private <T> void put(Map<String, T> table, String name, T value, int heapBytesPerEntry) {
-            table.remove(name);
-            table.put(name, value);
-            if (table.size() > memory.heapBytes() / heapBytesPerEntry) {
-                table.remove(table.keySet().iterator().next());
-            }
+            refusals.computeIfAbsent(action, any -> new BoundedMap<>(maxRefusals))
+                    .putLast(name, refusal);
         }
 
         ClientActivity find(String name, boolean hasAccount) {

@@ -1,5 +1,6 @@
 package dev.mqttdq.listener.report;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
@@ -26,7 +27,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -80,7 +80,7 @@ public final class ClientReports {
     private final Map<Origin, RepeatedWarning> refusalWarnings = new HashMap<>();
     private final Map<Outcome, Counter> refused = new EnumMap<>(Outcome.class);
     private final ClientHistory history = new ClientHistory(MemoryBudget.OF_PROCESS, clock);
-    private final Map<String, ListenerView.RefusedLogin> recentLogins = new LinkedHashMap<>();
+    private final Map<String, ListenerView.RefusedLogin> recentLogins = new BoundedMap<>(LISTED_LOGINS);
     private volatile ListenerView.@Nullable LastRefusal lastRefusal;
 
     /** The rate limits of the other log lines, by kind of warning or by format string. */
@@ -173,9 +173,6 @@ public final class ClientReports {
         recentLogins.put(
                 key,
                 new ListenerView.RefusedLogin(at, user, address, reason, earlier == null ? 1 : earlier.count() + 1));
-        if (recentLogins.size() > LISTED_LOGINS) {
-            recentLogins.remove(recentLogins.keySet().iterator().next());
-        }
     }
 
     /** Newest first. */

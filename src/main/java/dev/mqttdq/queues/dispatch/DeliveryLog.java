@@ -1,7 +1,7 @@
 package dev.mqttdq.queues.dispatch;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.settings.MessageQueueSettings;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ public final class DeliveryLog {
             @Nullable String username,
             @Nullable Integer reasonCode) {}
 
-    private final Map<Long, Entry> byOffset = new LinkedHashMap<>();
+    private final Map<Long, Entry> byOffset = new BoundedMap<>(MAX_ENTRIES);
     private boolean enabled;
 
     void reconfigure(MessageQueueSettings settings) {
@@ -40,9 +40,6 @@ public final class DeliveryLog {
         if (enabled) {
             byOffset.put(
                     offset, new Entry(take(offset).deliveries + 1, consumer.clientId(), consumer.username(), null));
-            if (byOffset.size() > MAX_ENTRIES) {
-                byOffset.remove(byOffset.keySet().iterator().next());
-            }
         }
     }
 

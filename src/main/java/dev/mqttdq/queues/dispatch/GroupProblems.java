@@ -1,5 +1,6 @@
 package dev.mqttdq.queues.dispatch;
 
+import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.message.Printable;
@@ -10,8 +11,6 @@ import dev.mqttdq.store.PartitionQueue;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,13 +66,13 @@ final class GroupProblems {
      * The number of failures since each group's last acknowledgement. They are counted per group, because the count of
      * a message is lost when that message is replaced or expires.
      */
-    private final Map<String, Integer> streaks = new LinkedHashMap<>();
+    private final Map<String, Integer> streaks = new BoundedMap<>(MAX_COUNTED_GROUPS);
 
     /**
      * The groups in which a command became a dead letter after lost connections, and that have acknowledged nothing
      * since. Their retries are slowed down.
      */
-    private final Set<String> withLostCommand = new LinkedHashSet<>();
+    private final Set<String> withLostCommand = BoundedMap.newSet(MAX_PROTECTED_GROUPS);
 
     /** The latest first. */
     private final Deque<Failure> failures = new ArrayDeque<>(0);
@@ -115,8 +114,8 @@ final class GroupProblems {
     }
 
     void lostCommand(@Nullable String group) {
-        if (group != null && withLostCommand.add(group) && withLostCommand.size() > MAX_PROTECTED_GROUPS) {
-            withLostCommand.remove(withLostCommand.iterator().next());
+        if (group != null) {
+            withLostCommand.add(group);
         }
     }
 
@@ -130,9 +129,7 @@ final class GroupProblems {
             return;
         }
         int streak = streaks.merge(group, 1, Integer::sum);
-        if (streaks.size() > MAX_COUNTED_GROUPS) {
-            streaks.remove(streaks.keySet().iterator().next());
-        }
+
         if (Math.max(streak, message.failures) < REPORTED_FAILURES) {
             return;
         }
