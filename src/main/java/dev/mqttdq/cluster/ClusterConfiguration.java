@@ -13,7 +13,6 @@ import dev.mqttdq.cluster.view.PeerRequests;
 import dev.mqttdq.cluster.view.PeerViews;
 import dev.mqttdq.config.reload.MqttDqProperties;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.Engine;
@@ -95,7 +94,7 @@ class ClusterConfiguration {
             MessageClock clock,
             LongSupplier nanoTime) {
         if (!engine.ownership().isShared()) {
-            return new OneInstance();
+            return Instances.ALONE;
         }
         return new SharedQueuePeers(self, properties::getCluster, client, engine, registry, clock, nanoTime);
     }

@@ -4,9 +4,9 @@ import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Instances.Owner;
-import dev.mqttdq.queues.placement.TransferCursor;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.StoredMessages.Found;
+import dev.mqttdq.store.StoredMessages.Place;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NestedExceptionUtils;
@@ -25,6 +26,7 @@ import org.springframework.core.NestedExceptionUtils;
 final class DeadLetterTransfer {
 
     private static final Logger log = LoggerFactory.getLogger(DeadLetterTransfer.class);
+    private static final int MAX_BATCH_MESSAGES = 500;
 
     private final Instances instances;
     private final Executor managerThread;
@@ -36,7 +38,7 @@ final class DeadLetterTransfer {
      * How far the transfer to a target queue has got. If the target changes, the transfer starts over, so that the new
      * target is also offered the letters that the old one rejected.
      */
-    private record Progress(String target, TransferCursor cursor) {}
+    private record Progress(String target, Place next) {}
 
     DeadLetterTransfer(Instances instances, Executor managerThread, LongSupplier nanoTime) {
         this.instances = instances;
@@ -65,10 +67,14 @@ final class DeadLetterTransfer {
                 || !instances.acceptsTransfers(target)) {
             return;
         }
-        TransferCursor cursor = cursor(letters, target);
+        Progress earlier = progress.computeIfPresent(
+                letters, (same, known) -> known.target().equals(target) ? known : null);
+        Place next = earlier == null ? null : earlier.next();
         List<Found> batch;
         try {
-            batch = cursor.nextBatch(letters.messages());
+            batch = letters.messages()
+                    .find(message -> true, MAX_BATCH_MESSAGES, next)
+                    .found();
         } catch (StorageException e) {
             warn(queue, target, e);
             return;
@@ -83,7 +89,7 @@ final class DeadLetterTransfer {
                         batch.stream()
                                 .map(found -> DeadLetters.letter(found.stored()))
                                 .toList())
-                .thenAcceptAsync(accepted -> cursor.settle(letters.messages(), batch, accepted::get), managerThread)
+                .thenAcceptAsync(accepted -> settle(letters, target, batch, accepted), managerThread)
                 .whenCompleteAsync(
                         (done, failure) -> {
                             inFlight.remove(queue);
@@ -96,13 +102,17 @@ final class DeadLetterTransfer {
                         managerThread);
     }
 
-    private TransferCursor cursor(DeadLetters letters, String target) {
-        Progress current = progress.get(letters);
-        if (current == null || !current.target().equals(target)) {
-            current = new Progress(target, new TransferCursor());
-            progress.put(letters, current);
-        }
-        return current.cursor();
+    /** Moves past a batch that the receiver has answered, and deletes the letters that it has stored. */
+    private void settle(DeadLetters letters, String target, List<Found> batch, List<Boolean> accepted) {
+        // Advance before deleting. If the delete fails on a bad disk, a retry must not send the batch to the receiver
+        // again.
+        Place last = batch.get(batch.size() - 1).place();
+        progress.put(letters, new Progress(target, new Place(last.partition(), last.offset() + 1)));
+        letters.messages()
+                .delete(IntStream.range(0, batch.size())
+                        .filter(accepted::get)
+                        .mapToObj(index -> batch.get(index).place())
+                        .toList());
     }
 
     private void warn(ManagedQueue queue, String target, Throwable failure) {

@@ -25,7 +25,7 @@ final class QueueAutoCreator {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     private final QueueContext context;
-    private final QueueLifecycle queues;
+    private final QueueManager queues;
     private final QueueDefinitions definitions;
     private final Executor managerThread;
     private final RepeatedWarning failures;
@@ -37,8 +37,7 @@ final class QueueAutoCreator {
      */
     private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet();
 
-    QueueAutoCreator(
-            QueueContext context, QueueLifecycle queues, QueueDefinitions definitions, Executor managerThread) {
+    QueueAutoCreator(QueueContext context, QueueManager queues, QueueDefinitions definitions, Executor managerThread) {
         this.context = context;
         this.queues = queues;
         this.definitions = definitions;

@@ -30,14 +30,14 @@ final class QueueDefinitions {
     private final QueueContext context;
     private final QueueRegistry registry;
     private final QueueStores stores;
-    private final QueueLifecycle queues;
+    private final QueueManager queues;
     private final Supplier<Configuration> configurations;
 
     private final Queue<Creation> requested = new ConcurrentLinkedQueue<>();
 
     private record Creation(MessageQueueSettings settings, CompletableFuture<Void> result) {}
 
-    QueueDefinitions(QueueContext context, QueueLifecycle queues, Supplier<Configuration> configurations) {
+    QueueDefinitions(QueueContext context, QueueManager queues, Supplier<Configuration> configurations) {
         this.configurations = configurations;
         this.context = context;
         this.registry = context.registry();

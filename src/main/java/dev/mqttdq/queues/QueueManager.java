@@ -54,8 +54,7 @@ import org.springframework.core.annotation.Order;
  * Runs this instance's message queues, and serializes all changes to them on one thread. {@link QueueDefinitions}
  * decides which queues exist.
  */
-final class QueueManager extends LifecycleManager<ManagedQueue>
-        implements MessageQueues, QueueSubscriptions, QueueLifecycle {
+final class QueueManager extends LifecycleManager<ManagedQueue> implements MessageQueues, QueueSubscriptions {
 
     private static final Logger log = LoggerFactory.getLogger(QueueManager.class);
 
@@ -94,8 +93,8 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         });
     }
 
-    @Override
-    public void register(QueueDefinition definition) {
+    /** Adds a queue, replacing its entry under a former name. It starts with the next {@link #reconcile}. */
+    void register(QueueDefinition definition) {
         Configuration now = followed();
         ManagedQueue added = new ManagedQueue(
                 definition,
@@ -111,25 +110,24 @@ final class QueueManager extends LifecycleManager<ManagedQueue>
         add(added);
     }
 
-    @Override
-    public void reconcile() {
+    /** Starts, stops and cleans up queues until they match the registry. */
+    void reconcile() {
         reconcileAll();
     }
 
-    @Override
-    public void startCreated(List<QueueDefinition> created) {
+    /** Starts queues that were just registered. Use it instead of {@link #reconcile} if nothing else has changed. */
+    void startCreated(List<QueueDefinition> created) {
         whenChanged.forEach(Runnable::run);
         startAdded(created.stream().map(added -> queue(added.name())).toList());
     }
 
-    @Override
-    public void stop(ManagedQueue queue) {
+    /** Stops a queue and cancels its drain. Its messages are kept. */
+    void stop(ManagedQueue queue) {
         end(List.of(queue));
         stay(queue);
     }
 
-    @Override
-    public boolean isStopping(String id) {
+    boolean isStopping(String id) {
         return isEnding(context.stores().directory(id));
     }
 

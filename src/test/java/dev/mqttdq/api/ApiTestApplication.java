@@ -16,7 +16,6 @@ import dev.mqttdq.lifecycle.History;
 import dev.mqttdq.listener.MqttListener;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.response.Verification;
 import dev.mqttdq.store.catalog.Catalog;
@@ -89,8 +88,8 @@ class ApiTestApplication {
     }
 
     @Bean
-    OneInstance instances() {
-        return new OneInstance();
+    Instances instances() {
+        return Instances.ALONE;
     }
 
     @Bean

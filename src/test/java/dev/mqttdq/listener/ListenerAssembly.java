@@ -12,7 +12,7 @@ import dev.mqttdq.listener.publish.Routing;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.QueueAssembly;
-import dev.mqttdq.queues.placement.OneInstance;
+import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.testkit.DefaultSettings;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -38,7 +38,7 @@ public final class ListenerAssembly {
             SerialLoop loop,
             long publishBytes) {
         Routing routing = forwardingOnlyLocalTopics(new ConfiguredRouting(
-                configuration, queues.registry(), flows.listenerSources(), new OneInstance(), network, loop::nanoTime));
+                configuration, queues.registry(), flows.listenerSources(), Instances.ALONE, network, loop::nanoTime));
         AccessControl access = new AccessControl(configuration.get().queues().listener(), new Secret("peers"));
         MqttListener.Environment environment = new MqttListener.Environment(
                 new DefaultSslBundleRegistry(),

@@ -5,7 +5,7 @@ import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions;
-import dev.mqttdq.queues.placement.OneInstance;
+import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.partition.PartitionQueues;
@@ -36,7 +36,7 @@ public record QueueAssembly(
                 Map.of(),
                 () -> "%016x".formatted(network.random().nextLong()));
         QueueManager manager = QueueConfiguration.messageQueues(
-                configuration, engine, partitions, flows, clock, nanoTime, network, registry, new OneInstance());
+                configuration, engine, partitions, flows, clock, nanoTime, network, registry, Instances.ALONE);
         return new QueueAssembly(manager, manager, manager, manager::quiesce, registry);
     }
 }

@@ -18,7 +18,6 @@ import dev.mqttdq.queues.dispatch.QueueSubscriptions.OfferResult;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Subscriber;
 import dev.mqttdq.queues.dispatch.QueueTopic;
 import dev.mqttdq.queues.placement.Instances;
-import dev.mqttdq.queues.placement.OneInstance;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.status.Pause;
 import dev.mqttdq.store.disk.DiskEngine;
@@ -55,7 +54,7 @@ class QueueManagerTest {
             new AnnotationConfigApplicationContext(WithIntegration.class);
     private final Network network = new Network();
     private final String nobody = "127.0.0.1:" + Ports.free();
-    private final Instances instances = new OneInstance();
+    private final Instances instances = Instances.ALONE;
     private ConfigurationService configurations;
     private QueueManager manager;
 

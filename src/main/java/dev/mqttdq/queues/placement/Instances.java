@@ -8,8 +8,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The owners of message queues, and requests to them. Thread-safe and non-blocking. */
+/**
+ * The owners of message queues, and requests to them. The default methods describe {@link #ALONE}. Thread-safe and
+ * non-blocking.
+ */
 public interface Instances {
+
+    /** With the disk engine, an instance owns all its queues and knows of no others. */
+    Instances ALONE = new Instances() {};
 
     /** The owner of a queue name, whether or not the queue exists. */
     enum Owner {
@@ -19,10 +25,14 @@ public interface Instances {
         UNKNOWN
     }
 
-    Owner ownerOf(String queue);
+    default Owner ownerOf(String queue) {
+        return Owner.THIS;
+    }
 
     /** Whether all instances have one registry, and queues move between them with their data. */
-    boolean shareStorage();
+    default boolean shareStorage() {
+        return false;
+    }
 
     /**
      * Identifies the queues of the shared registry for which this instance's listener accepts publishes, whichever
@@ -34,11 +44,13 @@ public interface Instances {
 
     /** Whether stored dead letters are to be sent to this queue's owner now. */
     default boolean acceptsTransfers(String queue) {
-        return ownerOf(queue) == Owner.ANOTHER;
+        return false;
     }
 
     /** The peers from which a consumer of this queue may receive messages. */
-    List<PeerListenerEndpoint> endpoints(String queue);
+    default List<PeerListenerEndpoint> endpoints(String queue) {
+        return List.of();
+    }
 
     /** Null unless a peer owns the queue and accepts connections. */
     default @Nullable PeerListenerEndpoint listenerOfOwner(String queue) {
@@ -59,7 +71,7 @@ public interface Instances {
     }
 
     /** Registers a non-blocking listener for changes of the owners and their endpoints. */
-    void whenChanged(Runnable task);
+    default void whenChanged(Runnable task) {}
 
     /** Asks a queue's owner whether it has a backlog and no consumer. Fails if the owner does not respond. */
     default CompletableFuture<Boolean> awaitsConsumer(String queue) {
@@ -72,22 +84,36 @@ public interface Instances {
     }
 
     /** Yields whether a queue of the shared registry is subscribed at its owner, and so misses no message. */
-    CompletableFuture<Boolean> awaitSubscribed(String queue);
+    default CompletableFuture<Boolean> awaitSubscribed(String queue) {
+        return noPeer();
+    }
 
     /** Appends messages in order at the queue's owner, keeping their arrival times. Yields whether all are durable. */
-    CompletableFuture<Boolean> putAll(String queue, List<ApplicationMessage> messages);
+    default CompletableFuture<Boolean> putAll(String queue, List<ApplicationMessage> messages) {
+        return noPeer();
+    }
 
     /**
      * Sends dead letters to the owner of their {@code dead_letter_queue}. Yields for each whether it was accepted, or
      * fails if the batch must be retried.
      */
-    CompletableFuture<List<Boolean>> putDeadLetters(String queue, List<DeadLetter> letters);
+    default CompletableFuture<List<Boolean>> putDeadLetters(String queue, List<DeadLetter> letters) {
+        return noPeer();
+    }
 
     /** Sends a request to the queue's owner; fails with a readable cause if it does not respond. */
-    CompletableFuture<Response> send(String queue, Request request);
+    default CompletableFuture<Response> send(String queue, Request request) {
+        return noPeer();
+    }
 
     /** Sends a request to all peers, and returns the responses by address. */
-    Map<String, CompletableFuture<Response>> sendToPeers(Request request);
+    default Map<String, CompletableFuture<Response>> sendToPeers(Request request) {
+        return Map.of();
+    }
+
+    private static <T> CompletableFuture<T> noPeer() {
+        return CompletableFuture.failedFuture(new IllegalStateException("no other instance owns a queue"));
+    }
 
     /**
      * A request to the REST API.

@@ -7,7 +7,7 @@ import dev.mqttdq.config.reload.ConfigurationLoader;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.source.ConfigFileFormats;
 import dev.mqttdq.ingress.direct.ListenerSources;
-import dev.mqttdq.queues.placement.OneInstance;
+import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.registry.QueueRegistry;
 import dev.mqttdq.queues.registry.Registries;
 import dev.mqttdq.store.catalog.Catalog;
@@ -41,7 +41,7 @@ class ConfiguredRoutingTest {
         load("");
         registry = QueueRegistry.open(new DiskCatalog(directory), configuration.queues(), Map.of());
         routing = new ConfiguredRouting(
-                () -> configuration, registry, new ListenerSources(), new OneInstance(), null, () -> 0);
+                () -> configuration, registry, new ListenerSources(), Instances.ALONE, null, () -> 0);
     }
 
     private void load(String more) {
@@ -75,7 +75,7 @@ class ConfiguredRoutingTest {
         load("bridges.up.exclude_topic = [\"devices/debug\"]");
         registry = QueueRegistry.open(shared, configuration.queues(), Map.of());
         routing = new ConfiguredRouting(
-                () -> configuration, registry, new ListenerSources(), new OneInstance(), null, () -> 0);
+                () -> configuration, registry, new ListenerSources(), Instances.ALONE, null, () -> 0);
 
         assertThat(registry.synchronize(false)).isTrue();
         assertPublishersWait();
