@@ -1,6 +1,5 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.bridge.retained.RetainedRestore;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
@@ -44,7 +43,6 @@ import dev.mqttdq.store.StreamKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -115,10 +113,7 @@ final class Bridge implements RunningUnit {
                 new ClientRuntime(ingressLoop, context.network(), context.messageClock(), lease, context.systemClock());
         EnqueueCounter enqueued = new EnqueueCounter(name, counters.queue(), counters::enqueued, context.nanoTime());
         streams = settings.batch().isEnabled()
-                ? partitions.present().stream()
-                        .map(partition ->
-                                BatchHeader.newStreamId(context.network().random()))
-                        .toList()
+                ? partitions.newStreamIds(context.network().random())
                 : List.of();
         unbatcher = settings.unbatch()
                 ? new Unbatcher(
@@ -138,8 +133,7 @@ final class Bridge implements RunningUnit {
         replays = delivered == null
                 ? null
                 : new Replays(name, delivered, new ReplayTarget(this, partitions, context), runtime);
-        BiConsumer<StoredMessage, DeliveryRecord> published =
-                replays == null ? (stored, how) -> {} : replays::published;
+
         remoteHistory =
                 new RemoteHistory(settings, context.engine().catalog(), context.blockingTasks(), context.nanoTime());
         outbound = new OutboundFlow(
@@ -147,17 +141,7 @@ final class Bridge implements RunningUnit {
                 partitions,
                 runtime,
                 context.flows(),
-                now -> counters.sending(
-                        this::currentSettings,
-                        partitions.deadLetters(),
-                        node,
-                        context.links(),
-                        context.sources().gateTo(now.remote()),
-                        context.systemClock(),
-                        published,
-                        remoteHistory.at(now.remote()),
-                        this::excludes,
-                        this::mapResponseTopic));
+                now -> counters.sending(this, context, node, now.remote(), remoteHistory.at(now.remote())));
         inbound = new InboundFlow(
                 name,
                 subscription,
@@ -204,10 +188,17 @@ final class Bridge implements RunningUnit {
 
     /** Whether the stored messages of a topic must no longer be sent. */
     boolean excludes(String topic) {
-        return TopicEdit.isWithdrawn(topic, currentSettings, context.sources().configuration());
+        return context.sources().configuration().withdraws(topic, currentSettings);
     }
 
-    private String mapResponseTopic(String responseTopic) {
+    /** Passes a delivered message on to the copies that are kept for a replay. */
+    void published(StoredMessage message, DeliveryRecord how) {
+        if (replays != null) {
+            replays.published(message, how);
+        }
+    }
+
+    String mapResponseTopic(String responseTopic) {
         return ReplyRoute.of(context.sources().configuration(), currentSettings, responseTopic)
                 .responseTopic();
     }
@@ -222,8 +213,8 @@ final class Bridge implements RunningUnit {
             broker.setRetainedPolicy(restore);
             partitions.dropOutdated(restore::outdatedCopies);
             context.sources().add(settings.name(), restore);
-            RetainedRestore retained = restore;
-            ingressLoop.repeat(RETAINED_CHECK, () -> retained.check(connectors().snapshots(), outbound.reconnects()));
+
+            ingressLoop.repeat(RETAINED_CHECK, () -> restore.check(connectors().snapshots(), outbound.reconnects()));
         }
         counters.clearOwnWarnings();
         if (unbatcher != null) {

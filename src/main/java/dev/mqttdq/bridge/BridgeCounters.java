@@ -14,17 +14,15 @@ import dev.mqttdq.bridge.status.MessageCounts;
 import dev.mqttdq.bridge.status.PublishRateWatch;
 import dev.mqttdq.bridge.status.SourceReport;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.RemoteHistory;
 import dev.mqttdq.egress.deadletter.DeadLetters;
-import dev.mqttdq.egress.feed.DeliveryRecord;
 import dev.mqttdq.egress.feed.RetainedOrder;
-import dev.mqttdq.egress.feed.SendGate;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
-import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
@@ -34,11 +32,9 @@ import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.Settlement;
-import dev.mqttdq.store.StoredMessage;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -47,12 +43,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -222,42 +214,33 @@ final class BridgeCounters {
         }
     }
 
-    /**
-     * Collects what the bridge's connectors need, with callbacks that update these counters.
-     *
-     * @param settings supplies the current settings
-     */
+    /** Collects what the bridge's connectors to a remote need, with callbacks that update these counters. */
     SendingContext sending(
-            Supplier<BridgeSettings> settings,
-            DeadLetters deadLetters,
+            Bridge bridge,
+            BridgeContext context,
             @Nullable String node,
-            RemoteLinks links,
-            SendGate gate,
-            InstantSource systemClock,
-            BiConsumer<StoredMessage, DeliveryRecord> delivered,
-            RemoteHistory.Server remote,
-            Predicate<String> excluded,
-            UnaryOperator<String> responseTopics) {
+            BrokerSettings remote,
+            RemoteHistory.Server history) {
         return new SendingContext(
                 retries,
                 this::published,
-                deadLetters,
+                bridge.deadLetters(),
                 node,
-                links,
+                context.links(),
                 bytesSent,
                 exhaustedByCloses,
                 noSubscribers,
-                gate,
+                context.sources().gateTo(remote),
                 this::batches,
-                systemClock,
-                delivered,
-                (message, added) -> countArrivalField(message, added, settings.get()),
+                context.systemClock(),
+                bridge::published,
+                (message, added) -> countArrivalField(message, added, bridge.currentSettings()),
                 retainedOrder,
-                new DrainPace.Inputs(received::sum, source.absence(), remote.paceFactor(), () -> drainDeadline),
+                new DrainPace.Inputs(received::sum, source.absence(), history.paceFactor(), () -> drainDeadline),
                 liveFirst.sentFirst(),
-                remote.topics(),
-                excluded,
-                responseTopics);
+                history.topics(),
+                bridge::excludes,
+                bridge::mapResponseTopic);
     }
 
     void batches(BatchStats more) {

@@ -1,7 +1,6 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
-import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.lifecycle.ScaleDown;
@@ -22,11 +21,6 @@ import org.jspecify.annotations.Nullable;
  * (one that a removed or disabled bridge has left) has the name.
  */
 public interface BridgeOperations {
-
-    /** Whether the stored messages of a topic are no longer sent, because the bridge excludes it. */
-    static boolean withdraws(String topic, BridgeSettings bridge, Configuration configuration) {
-        return TopicEdit.isWithdrawn(topic, bridge, configuration);
-    }
 
     /** Every configured bridge that no other instance owns, disabled ones too, by name. */
     List<BridgeSnapshot> bridges();

@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -264,6 +266,13 @@ final class BridgePartitions {
 
     synchronized boolean isAllOpen() {
         return failure == null;
+    }
+
+    /** Generates an ID for the stream that each current partition forms on a batched link. */
+    List<String> newStreamIds(RandomGenerator random) {
+        return present().stream()
+                .map(partition -> BatchHeader.newStreamId(random))
+                .toList();
     }
 
     /** Whether any partition is unusable, so that its messages may be missing from a count. */

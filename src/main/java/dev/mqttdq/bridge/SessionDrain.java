@@ -1,6 +1,5 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.batch.BatchHeader;
 import dev.mqttdq.ingress.EnqueueCounter;
 import dev.mqttdq.ingress.InboundFlow;
 import dev.mqttdq.ingress.batch.Unbatcher;
@@ -49,9 +48,7 @@ final class SessionDrain {
             }
             // Store a stream ID with each message. The bridge may be added again as a sender of batches, whose receiver
             // recognizes a duplicate only by its stream.
-            List<String> streams = partitions.stream()
-                    .map(partition -> BatchHeader.newStreamId(context.network().random()))
-                    .toList();
+            List<String> streams = orphan.newStreamIds(context.network().random());
             flow = new InboundFlow(
                     name + "-orphan",
                     session,

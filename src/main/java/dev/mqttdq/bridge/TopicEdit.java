@@ -3,7 +3,6 @@ package dev.mqttdq.bridge;
 import dev.mqttdq.bridge.SelectionHistory.Topics;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
@@ -11,7 +10,6 @@ import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.mqtt.ClientIdHash;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -68,47 +66,16 @@ record TopicEdit(String bridge, String server, SelectionHistory history, Configu
     /** See {@link SelectionHistory#neighbours}. */
     static List<String> neighbours(BridgeSettings bridge, Configuration configuration) {
         return subscribers(bridge.source().server(), configuration)
-                .filter(other -> !isSame(other.remote(), bridge.remote()))
+                .filter(other -> !other.remote().hasSameAccount(bridge.remote()))
                 .filter(other -> other.filterTopic().all().stream().anyMatch(bridge.filterTopic()::deliversAnyOf))
                 .map(TopicEdit::fingerprint)
                 .toList();
-    }
-
-    /** Whether a bridge excludes a topic, and no other bridge sends it from that source to the same remote. */
-    static boolean isWithdrawn(String topic, BridgeSettings bridge, Configuration configuration) {
-        if (!bridge.excluded().matches(topic)) {
-            return false;
-        }
-        return configuration.bridges().values().stream()
-                .filter(other -> other.enable() && isSame(other.remote(), bridge.remote()))
-                .filter(other -> other.source().server().equals(bridge.source().server()))
-                .noneMatch(other -> mayTake(other, topic));
-    }
-
-    /**
-     * Whether a bridge may forward this topic. If it unpacks batches, its filter selects only the batch's topic, with
-     * which the topic of each message inside begins.
-     */
-    private static boolean mayTake(BridgeSettings bridge, String topic) {
-        if (bridge.excluded().matches(topic)) {
-            return false;
-        }
-        if (!bridge.unbatch()) {
-            return bridge.filterTopic().matches(topic);
-        }
-        return IntStream.range(0, topic.length())
-                .filter(end -> topic.charAt(end) == '/')
-                .anyMatch(end -> bridge.filterTopic().matches(topic.substring(0, end)));
     }
 
     private static Stream<BridgeSettings> subscribers(String server, Configuration configuration) {
         return configuration.bridges().values().stream()
                 .filter(bridge -> bridge.enable() && !bridge.source().isListener())
                 .filter(bridge -> bridge.source().server().equals(server));
-    }
-
-    private static boolean isSame(BrokerSettings one, BrokerSettings other) {
-        return one.server().equals(other.server()) && one.username().equals(other.username());
     }
 
     private static String fingerprint(BridgeSettings bridge) {
@@ -158,7 +125,7 @@ record TopicEdit(String bridge, String server, SelectionHistory history, Configu
         if (settings == null) {
             return !history.neighbours().contains(fingerprint(other));
         }
-        return isSame(settings.remote(), other.remote());
+        return settings.remote().hasSameAccount(other.remote());
     }
 
     private Stream<TopicFilter> previousFilters() {

@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -204,5 +205,35 @@ public record Configuration(
                         .filter(bridge -> bridge.enable()
                                 && clientId.equals(bridge.source().link().clientid()))
                         .toList();
+    }
+
+    /**
+     * Whether a bridge no longer sends its stored messages of a topic: it excludes the topic, and no other bridge sends
+     * that from the same source to the same remote.
+     */
+    public boolean withdraws(String topic, BridgeSettings bridge) {
+        if (!bridge.excluded().matches(topic)) {
+            return false;
+        }
+        return bridges.values().stream()
+                .filter(other -> other.enable() && other.remote().hasSameAccount(bridge.remote()))
+                .filter(other -> other.source().server().equals(bridge.source().server()))
+                .noneMatch(other -> mayTake(other, topic));
+    }
+
+    /**
+     * Whether a bridge may forward this topic. If it unpacks batches, its filter selects only the batch's topic, with
+     * which the topic of each message inside begins.
+     */
+    private static boolean mayTake(BridgeSettings bridge, String topic) {
+        if (bridge.excluded().matches(topic)) {
+            return false;
+        }
+        if (!bridge.unbatch()) {
+            return bridge.filterTopic().matches(topic);
+        }
+        return IntStream.range(0, topic.length())
+                .filter(end -> topic.charAt(end) == '/')
+                .anyMatch(end -> bridge.filterTopic().matches(topic.substring(0, end)));
     }
 }

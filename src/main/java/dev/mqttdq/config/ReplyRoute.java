@@ -1,7 +1,6 @@
 package dev.mqttdq.config;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.settings.BrokerSettings;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -90,14 +89,6 @@ public record ReplyRoute(
         if (back.batch().isEnabled() || back.unbatch()) {
             return false;
         }
-        return isSame(back.source(), request.remote()) && isSame(back.remote(), request.source());
-    }
-
-    /**
-     * Whether both are the same broker with the same account. The address alone is not enough, because a broker can
-     * give each account its own topics.
-     */
-    private static boolean isSame(BrokerSettings one, BrokerSettings other) {
-        return one.server().equals(other.server()) && one.username().equals(other.username());
+        return back.source().hasSameAccount(request.remote()) && back.remote().hasSameAccount(request.source());
     }
 }

@@ -1,7 +1,6 @@
 package dev.mqttdq.api.messages;
 
 import dev.mqttdq.api.messages.MessageImport.Line;
-import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -98,7 +97,7 @@ final class ImportChecks {
         if (!bridge.excluded().matches(topic)) {
             return null;
         }
-        boolean withdrawn = BridgeOperations.withdraws(topic, bridge, configuration);
+        boolean withdrawn = configuration.withdraws(topic, bridge);
         return "match exclude_topic, " + (withdrawn ? "so they would not" : "but would") + " be published"
                 + suchAs(topic);
     }

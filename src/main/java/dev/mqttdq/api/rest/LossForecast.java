@@ -312,8 +312,7 @@ final class LossForecast implements ConfigurationListener {
     private Optional<String> ofExclusions(BridgeSettings present, BridgeSettings next, Configuration candidate) {
         Configuration active = configurations.current();
         Predicate<ApplicationMessage> withdrawn =
-                message -> BridgeOperations.withdraws(message.topic(), next, candidate)
-                        && !BridgeOperations.withdraws(message.topic(), present, active);
+                message -> candidate.withdraws(message.topic(), next) && !active.withdraws(message.topic(), present);
         boolean mayWithdraw =
                 !next.excluded().all().isEmpty() && !active.bridges().equals(candidate.bridges());
         boolean isEdited = !next.excluded().equals(present.excluded());

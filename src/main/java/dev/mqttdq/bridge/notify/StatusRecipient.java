@@ -11,7 +11,6 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.ConnectionListener;
-import dev.mqttdq.mqtt.ConnectionOptions;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.client.ClientRuntime;
@@ -101,27 +100,23 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
                 : null;
         Qos qos = limits == null ? Qos.AT_LEAST_ONCE : Qos.AT_LEAST_ONCE.atMost(limits.qos());
         will = limits == null || limits.wills() ? new Will(topic, offlineMessage, qos, retained) : null;
-        ConnectionListener<PublishingConnection> listener = this;
+
         supervisor = SupervisedConnection.publishing(
                 new ConnectionLog(channel.label() + " messages", runtime.loop()::nanoTime),
                 runtime.loop(),
                 runtime.network().nextIoThread(),
-                () -> new ConnectionSettings(
+                () -> ConnectionSettings.ofPublisher(
                                 broker,
                                 broker.protoVer(),
                                 // This client ID has 23 bytes with the default prefix, a length that every broker
                                 // accepts.
                                 (broker.isLocal() ? "mqtt-dq-" : broker.clientidPrefix()) + channel.label() + "-"
                                         + ClientIdHash.of(name + "@" + node),
-                                broker.keepalive(),
-                                Duration.ZERO,
-                                0,
-                                0,
-                                will,
-                                ConnectionOptions.DEFAULT)
+                                broker.keepalive())
+                        .withWill(will)
                         .negotiatingVersion(),
                 new BackOff(runtime.network().random()),
-                listener);
+                this);
     }
 
     Stream<String> warnings() {

@@ -50,17 +50,20 @@ public final class StatusRules {
             new Rule(Finding.PAUSED, bridge -> bridge.paused() && nearsLimit(bridge)),
             new Rule(Finding.MULTIPLE_RECEIVERS, bridge -> warning(bridge, WarningKind.MULTIPLE_RECEIVERS) != null),
             new Rule(Finding.NO_RECEIPTS, StatusRules::lacksReceipts),
-            new Rule(Finding.INVALID_TOPICS, StatusRules::hasOnlyInvalidTopics),
-            new Rule(Finding.AWAITING_SUBSCRIBER, StatusRules::awaitsSubscriber),
-            new Rule(Finding.REFUSING, bridge -> bridge.stalled() && isRejecting(bridge)),
-            new Rule(Finding.STALLED, bridge -> bridge.stalled() && !isRejecting(bridge)),
+            new Rule(Finding.INVALID_TOPICS, bridge -> hasRemoteProblem(bridge, Cause.INVALID_TOPIC)),
+            new Rule(Finding.AWAITING_SUBSCRIBER, bridge -> hasRemoteProblem(bridge, Cause.NO_SUBSCRIBERS)),
+            // A remote that responds with errors has not stalled, even if only rejected messages are left.
+            new Rule(Finding.REFUSING, bridge -> bridge.stalled() && hasRemoteProblem(bridge, Cause.REJECTED)),
+            new Rule(Finding.STALLED, bridge -> bridge.stalled() && !hasRemoteProblem(bridge, Cause.REJECTED)),
             new Rule(Finding.DRAINING, bridge -> bridge.local() == Local.DRAINING),
             new Rule(Finding.STORE_DAMAGED, bridge -> storeProblem(bridge) != null),
             new Rule(Finding.SOURCE_WARNING, bridge -> sourceWarning(bridge) != null),
             new Rule(Finding.DEAD_LETTERING, StatusRules::isDeadLettering),
             new Rule(Finding.PUBLISHERS_WAIT, bridge -> waitingPublishers(bridge) != null),
             new Rule(Finding.UNSTABLE, StatusRules::isRemoteUnstable),
-            new Rule(Finding.REFUSING, bridge -> remoteProblem(bridge) != null && !hasOnlyInvalidTopics(bridge)),
+            new Rule(
+                    Finding.REFUSING,
+                    bridge -> remoteProblem(bridge) != null && !hasRemoteProblem(bridge, Cause.INVALID_TOPIC)),
             new Rule(Finding.INVALID_TOPICS, bridge -> invalidTopicProblem(bridge) != null),
             new Rule(Finding.RATE_TOO_LOW, bridge -> lowRate(bridge) != null),
             new Rule(Finding.CLIENT_REFUSED, bridge -> clientRefusal(bridge) != null),
@@ -312,14 +315,9 @@ public final class StatusRules {
         return Finding.OK;
     }
 
-    private static boolean hasOnlyInvalidTopics(BridgeSnapshot bridge) {
+    private static boolean hasRemoteProblem(BridgeSnapshot bridge, Cause cause) {
         DeliveryProblem problem = remoteProblem(bridge);
-        return problem != null && problem.cause() == Cause.INVALID_TOPIC;
-    }
-
-    private static boolean awaitsSubscriber(BridgeSnapshot bridge) {
-        DeliveryProblem problem = remoteProblem(bridge);
-        return problem != null && problem.cause() == Cause.NO_SUBSCRIBERS;
+        return problem != null && problem.cause() == cause;
     }
 
     private static boolean lacksReceipts(BridgeSnapshot bridge) {
@@ -331,15 +329,6 @@ public final class StatusRules {
         Losing losing = losses.losing();
         boolean keepsDeadLetters = losses.deadLetters() > 0 && losses.lastDeadLetter() != null;
         return losing != null && Losses.makesDeadLetters(losing.reason()) && keepsDeadLetters;
-    }
-
-    /**
-     * Whether the remote rejects messages. A remote that responds with errors has not stalled, even if only rejected
-     * messages are left.
-     */
-    private static boolean isRejecting(BridgeSnapshot bridge) {
-        DeliveryProblem problem = remoteProblem(bridge);
-        return problem != null && problem.cause() == DeliveryProblem.Cause.REJECTED;
     }
 
     private static boolean isRemoteUnstable(BridgeSnapshot bridge) {

@@ -324,6 +324,14 @@ public record BrokerSettings(
         return equals(other) || forSubscribing().equals(other.forSubscribing());
     }
 
+    /**
+     * Whether both are the same broker with the same account. The address alone is not enough, because a broker can
+     * give each account its own topics.
+     */
+    public boolean hasSameAccount(BrokerSettings other) {
+        return server().equals(other.server()) && username().equals(other.username());
+    }
+
     public BrokerSettings withMaxReconnectDelay(Duration delay) {
         LinkSettings changed = Records.copy(LinkSettings.class, link, Map.of("maxReconnectDelay", delay));
         return Records.copy(BrokerSettings.class, this, Map.of("link", changed));
