@@ -9,7 +9,6 @@ import dev.mqttdq.listener.access.Limits;
 import dev.mqttdq.listener.consume.AckTimer;
 import dev.mqttdq.listener.consume.ClientSubscriptions;
 import dev.mqttdq.listener.consume.ConsumerConnection;
-import dev.mqttdq.listener.consume.DelayedClose;
 import dev.mqttdq.listener.consume.DeliveryWindow;
 import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.transport.MessageRate;
@@ -108,7 +107,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         consolidation = channel.pipeline().context(FlushConsolidationHandler.class);
         writeTimeout = new WriteTimeout(channel);
         name = session.name();
-        since = context.clock().instant();
+        since = Instant.now();
         resetGraceEndsNanos = context.loop().nanoTime();
         willDelay = request.willDelay();
         sessionExpiry = request.sessionExpiry(context.access().get().maxSessionExpiry());
@@ -340,12 +339,7 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
         }
         context.certificates().revocation(tls.engine().getSession()).ifPresent(refusal -> {
             String reason = String.valueOf(refusal.getMessage());
-            context.reports()
-                    .revoked(
-                            name,
-                            (InetSocketAddress) channel.remoteAddress(),
-                            reason,
-                            context.clock().instant());
+            context.reports().revoked(name, (InetSocketAddress) channel.remoteAddress(), reason);
             disconnect(Disconnect.NOT_AUTHORIZED);
         });
     }
@@ -383,11 +377,11 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
 
     /**
      * Runs a task that closes the connection because a publish was refused. If the client consumes commands as a
-     * device, the task is delayed so that it can acknowledge them first; see {@link DelayedClose}.
+     * device, the task is delayed so that it can acknowledge them first.
      */
     void afterCommands(Runnable close) {
         if (subscriptions.isDevice()) {
-            DelayedClose.start(context.loop(), window::stopSending, () -> !over && window.hasInflight(), close);
+            window.finishCommands(close);
         } else {
             close.run();
         }

@@ -19,7 +19,6 @@ import dev.mqttdq.loop.TaskLoop;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +48,7 @@ record ListenerContext(
         BrokerRetry brokerRetry,
         PublishBudget budget,
         TaskLoop loop,
-        InstantSource clock,
+
         Limits limits) {
 
     /** Applies a change of the users, the rules or the queues to all connections. Thread-safe. */

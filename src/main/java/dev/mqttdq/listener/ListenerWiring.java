@@ -75,7 +75,6 @@ final class ListenerWiring {
                 new BrokerRetry(loop),
                 budget,
                 loop,
-                InstantSource.system(),
                 limits);
     }
 }

@@ -322,14 +322,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
     private void refuse(Refusal refusal, @Nullable String username, boolean mqtt5, String reason) {
         over = true;
         framer.discard();
-        context.reports()
-                .refusedLogin(
-                        username,
-                        requestedClientId,
-                        address,
-                        refusal,
-                        reason,
-                        context.clock().instant());
+        context.reports().refusedLogin(username, requestedClientId, address, refusal, reason);
         MqttConnectReturnCode code = refusal.code(mqtt5);
         if (code == null) {
             channel.close();
@@ -346,8 +339,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         if (!over) {
             over = true;
             context.reports().violation(address, why);
-            context.reports()
-                    .listRefusedLogin(null, null, address, why, context.clock().instant());
+            context.reports().listRefusedLogin(null, null, address, why);
             channel.close();
         }
     }
@@ -357,12 +349,7 @@ final class LoginHandler extends ChannelInboundHandlerAdapter {
         if (!over) {
             ClientErrors.describe(cause)
                     .ifPresent(reason -> context.reports()
-                            .listRefusedLogin(
-                                    ClientErrors.certificateName(cause),
-                                    null,
-                                    address,
-                                    reason,
-                                    context.clock().instant()));
+                            .listRefusedLogin(ClientErrors.certificateName(cause), null, address, reason));
         }
         over = true;
         context.reports().failed(address, cause);

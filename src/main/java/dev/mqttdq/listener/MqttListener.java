@@ -42,6 +42,7 @@ import io.netty.handler.codec.mqtt.MqttReasonCodes.Disconnect;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -190,7 +191,7 @@ public final class MqttListener
         if (tls == null) {
             return Certificates.Served.NONE;
         }
-        return tls.state(context.clock().instant(), context.expiring().warnings());
+        return tls.state(Instant.now(), context.expiring().warnings());
     }
 
     /**

@@ -24,28 +24,13 @@ public final class AckTimer {
      */
     public record Pending(long number, String queue, boolean written) {}
 
-    /** A client's connection. */
-    public interface Connection {
-
-        /**
-         * The oldest unacknowledged message of each subscription, in the order of sending. If there is none, the timer
-         * stops.
-         */
-        List<Pending> pendingDeliveries();
-
-        /** Whether an acknowledgement may be waiting behind packets that we have not read. */
-        boolean hasUnreadInput();
-
-        void timedOut(MessageQueueSettings queue);
-    }
-
-    private final Connection connection;
+    private final ConsumerConnection connection;
     private final QueueSubscriptions queues;
     private final TaskLoop loop;
     private @Nullable Pending timed;
     private Duration waited = Duration.ZERO;
 
-    public AckTimer(Connection connection, QueueSubscriptions queues, TaskLoop loop) {
+    public AckTimer(ConsumerConnection connection, QueueSubscriptions queues, TaskLoop loop) {
         this.connection = connection;
         this.queues = queues;
         this.loop = loop;

@@ -5,6 +5,7 @@ import dev.mqttdq.listener.access.ConnectRequest;
 import dev.mqttdq.listener.consume.QueueSubscription.Options;
 import dev.mqttdq.listener.publish.ReadAhead;
 import dev.mqttdq.listener.report.ClientReports;
+import dev.mqttdq.loop.TaskLoop;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Capacity;
 import dev.mqttdq.queues.dispatch.QueueSubscriptions.Delivery;
@@ -13,6 +14,7 @@ import dev.mqttdq.queues.placement.Relays;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.mqtt.MqttReasonCodes;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -35,7 +37,17 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
     /** The number of available packet identifiers (MQTT 5.0 section 2.2.1). */
     static final int LARGEST = 65_535;
 
+    /**
+     * How long commands are still delivered after a refused publish. The device resends the refused message at each
+     * connect, so this may be its only chance to receive commands.
+     */
+    private static final Duration DELIVERY_TIME = Duration.ofSeconds(1);
+
+    private static final Duration ACK_TIME = Duration.ofSeconds(5);
+    private static final Duration ACK_POLL = Duration.ofMillis(100);
+
     private final Channel channel;
+    private final TaskLoop loop;
     private final ClientName client;
     private final long maximumPacketSize;
     private final UnsentBytes unsent;
@@ -107,8 +119,9 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
         reports = context.reports();
         wakeSoon = () -> channel.eventLoop().execute(this::wake);
         window = request.window();
-        connectedAtNanos = context.loop().nanoTime();
-        ackTimer = client.isInstance() ? null : new AckTimer(connection, context.subscriptions(), context.loop());
+        loop = context.loop();
+        connectedAtNanos = loop.nanoTime();
+        ackTimer = client.isInstance() ? null : new AckTimer(connection, context.subscriptions(), loop);
     }
 
     ClientName client() {
@@ -291,8 +304,24 @@ public final class DeliveryWindow implements ReadAhead.Deliveries {
         waiting.remove(subscription);
     }
 
+    /**
+     * Lets a device finish its commands before a refused publish closes its connection. Without the delay, the device
+     * would receive and run the same command after each reconnect, and be disconnected before it could acknowledge it.
+     * Call it on the listener's thread.
+     */
+    public void finishCommands(Runnable close) {
+        loop.schedule(DELIVERY_TIME, () -> {
+            stopSending();
+            long deadlineNanos = loop.nanoTime() + ACK_TIME.toNanos();
+            loop.pollUntil(
+                    () -> connection.isClosed() || !hasInflight() || loop.nanoTime() - deadlineNanos >= 0,
+                    ACK_POLL,
+                    close);
+        });
+    }
+
     /** Sends nothing more, but still passes acknowledgements on. */
-    public synchronized void stopSending() {
+    private synchronized void stopSending() {
         closed = true;
     }
 

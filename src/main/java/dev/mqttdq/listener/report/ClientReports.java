@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -142,20 +141,19 @@ public final class ClientReports {
             @Nullable String clientId,
             InetSocketAddress from,
             Refusal refusal,
-            String reason,
-            Instant at) {
+            String reason) {
         // Do not count refusals during a shutdown, a drain or standby, because an alert rule takes this counter as a
         // sign of wrong credentials.
         if (refusal != Refusal.SHUTTING_DOWN && refusal != Refusal.DRAINING_OR_IN_STANDBY) {
             refusedLogins.increment();
         }
-        listRefusedLogin(username, clientId, from, reason, at);
+        listRefusedLogin(username, clientId, from, reason);
         warnFormatted("login%s from %s refused: %s", username == null ? "" : " of " + username, from, reason);
     }
 
     /** Reports a connected client that is disconnected because its certificate was revoked. */
-    public void revoked(ClientName client, InetSocketAddress from, String reason, Instant at) {
-        listRefusedLogin(client.username(), client.clientId(), from, reason, at);
+    public void revoked(ClientName client, InetSocketAddress from, String reason) {
+        listRefusedLogin(client.username(), client.clientId(), from, reason);
         warnFormatted("disconnected %s: %s", client, reason);
     }
 
@@ -164,7 +162,7 @@ public final class ClientReports {
      * others.
      */
     public synchronized void listRefusedLogin(
-            @Nullable String username, @Nullable String clientId, InetSocketAddress from, String reason, Instant at) {
+            @Nullable String username, @Nullable String clientId, InetSocketAddress from, String reason) {
         history.refused(ClientHistory.Action.LOGIN, username, clientId, null, reason);
         String user = username == null ? null : Printable.of(username);
         String address = from.getAddress().getHostAddress();
@@ -172,7 +170,8 @@ public final class ClientReports {
         ListenerView.RefusedLogin earlier = recentLogins.remove(key);
         recentLogins.put(
                 key,
-                new ListenerView.RefusedLogin(at, user, address, reason, earlier == null ? 1 : earlier.count() + 1));
+                new ListenerView.RefusedLogin(
+                        clock.instant(), user, address, reason, earlier == null ? 1 : earlier.count() + 1));
     }
 
     /** Newest first. */
