@@ -40,7 +40,7 @@ final class PaceWatch {
     }
 
     static boolean keptUpRecently(LocalSubscription subscription, SessionContext context) {
-        Long at = context.store().catchUp().keptUpAtNanos(subscription.clientId());
+        Long at = context.store().keptUpAtNanos(subscription.clientId());
         return at != null && context.runtime().loop().nanoTime() - at < MAX_GAP_NANOS;
     }
 
@@ -94,13 +94,12 @@ final class PaceWatch {
     /** Records that the broker holds nothing for the session now. */
     void noBacklog() {
         context.store()
-                .catchUp()
                 .setKeptUpAtNanos(
                         subscription.clientId(), context.runtime().loop().nanoTime());
     }
 
     private void possibleBacklog() {
-        context.store().catchUp().setKeptUpAtNanos(subscription.clientId(), null);
+        context.store().setKeptUpAtNanos(subscription.clientId(), null);
     }
 
     private void restart() {

@@ -162,7 +162,7 @@ public final class BrokerDropWatch {
 
     private void forgetBroker() {
         if (hasMosquittoCounter()) {
-            store.catchUp().setKeepsBacklog(source.server(), false);
+            store.setKeepsBacklog(source.server(), false);
         }
         counterFilter = null;
         isMosquitto = false;
@@ -316,7 +316,7 @@ public final class BrokerDropWatch {
         if (isEnabled()) {
             record(topic, payload, received);
             if (hasMosquittoCounter()) {
-                store.catchUp().setKeepsBacklog(source.server(), true);
+                store.setKeepsBacklog(source.server(), true);
             }
         }
         if (connection == null || unsubscribed || !isPersistent() || (isEnabled() && !isObservable())) {

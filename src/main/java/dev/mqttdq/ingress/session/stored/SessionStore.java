@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -57,7 +58,15 @@ public final class SessionStore {
     /** The servers of each session that has used a fallback server, the last one first, separated by spaces. */
     private final StoredProperties servers;
 
-    private final CatchUpState catchUp = new CatchUpState();
+    /**
+     * The servers that still deliver the backlog of a filter after its UNSUBSCRIBE. They are not stored, because
+     * another broker may have the address after a restart.
+     */
+    private final Set<String> serversKeepingBacklog = ConcurrentHashMap.newKeySet();
+
+    /** When each session was last seen without a backlog at its broker. Outlives a reload, but not a restart. */
+    private final Map<String, Long> keptUpAtNanos = new ConcurrentHashMap<>();
+
     private final SessionCallbacks callbacks = new SessionCallbacks();
 
     /**
@@ -121,13 +130,26 @@ public final class SessionStore {
         return callbacks;
     }
 
-    public CatchUpState catchUp() {
-        return catchUp;
+    /** Whether a server is known to deliver the backlog of a filter after its UNSUBSCRIBE. */
+    public boolean keepsBacklog(String server) {
+        return serversKeepingBacklog.contains(server);
     }
 
-    /** See {@link CatchUpState#keepsBacklog}. */
-    public boolean keepsBacklog(String server) {
-        return catchUp.keepsBacklog(server);
+    public void setKeepsBacklog(String server, boolean keeps) {
+        if (keeps) {
+            serversKeepingBacklog.add(server);
+        } else {
+            serversKeepingBacklog.remove(server);
+        }
+    }
+
+    /** When the session was last seen without a backlog; null if it may have one. */
+    public @Nullable Long keptUpAtNanos(String key) {
+        return keptUpAtNanos.get(key);
+    }
+
+    public void setKeptUpAtNanos(String key, @Nullable Long nanos) {
+        keptUpAtNanos.compute(key, (any, earlier) -> nanos);
     }
 
     /** Whether another session is in one of this session's share groups. */
@@ -394,7 +416,7 @@ public final class SessionStore {
     /** Removes a session that the broker has discarded. */
     public synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
-        catchUp.setKeptUpAtNanos(clientId, null);
+        keptUpAtNanos.remove(clientId);
         entries.put(clientId, null);
         legacyProtocols.put(clientId, null);
         servers.put(clientId, null);
