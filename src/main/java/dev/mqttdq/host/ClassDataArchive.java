@@ -19,7 +19,7 @@ import org.springframework.util.FileSystemUtils;
  * <p>The archive has the classes of a training run that forwards a message. That run has an empty environment, its own
  * directory and its own broker, and listens only on loopback. It therefore cannot find a user's configuration or data.
  */
-final class ClassDataArchive {
+record ClassDataArchive(Path jar, Path directory) {
 
     /**
      * The timeout for each child process. It is long, because the launcher runs them at the lowest priority, possibly
@@ -35,14 +35,6 @@ final class ClassDataArchive {
             remotes.training.server = "%1$s"
             bridges.training { remote = training, filter_topic = "a/#", remote_topic = "b/${topic}" }
             """;
-
-    private final Path jar;
-    private final Path directory;
-
-    private ClassDataArchive(Path jar, Path directory) {
-        this.jar = jar;
-        this.directory = directory;
-    }
 
     public static void main(String[] args) throws IOException, InterruptedException {
         Path jar = Path.of(System.getProperty("java.class.path")).toAbsolutePath();

@@ -15,20 +15,12 @@ import java.util.stream.Collectors;
  * each instance would store a part of the messages, which only its own consumers could receive. An instance still runs
  * the queues that it already holds, so that their messages can be consumed or exported. Thread-safe.
  */
-final class DiskClusterQueues implements RuntimeWarnings {
+record DiskClusterQueues(Supplier<Configuration> configurations, QueueRegistry registry) implements RuntimeWarnings {
 
     static final String REFUSAL =
             "a disk cluster does not support message queues; run them on a separate instance, or use the Kafka engine";
 
     private static final int MAX_NAMES = 10;
-
-    private final Supplier<Configuration> configurations;
-    private final QueueRegistry registry;
-
-    DiskClusterQueues(Supplier<Configuration> configurations, QueueRegistry registry) {
-        this.configurations = configurations;
-        this.registry = registry;
-    }
 
     static boolean isDiskCluster(Configuration configuration) {
         return configuration.cluster().enabled() && !configuration.engine().isKafka();

@@ -22,19 +22,9 @@ import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Builds the record that an {@code outcome_queue} gets for a message. Confined to the queue's loop. */
-final class OutcomeEncoder {
+record OutcomeEncoder(String queue, Dispatcher dispatcher, InstantSource clock) {
 
     private static final int PAYLOAD_BYTES = 256;
-
-    private final String queue;
-    private final Dispatcher dispatcher;
-    private final InstantSource clock;
-
-    OutcomeEncoder(String queue, Dispatcher dispatcher, InstantSource clock) {
-        this.queue = queue;
-        this.dispatcher = dispatcher;
-        this.clock = clock;
-    }
 
     ApplicationMessage encode(Departure departure) {
         ApplicationMessage message = departure.stored().message();

@@ -26,18 +26,10 @@ import org.jspecify.annotations.Nullable;
  * ({@link DispatchCheckpoint}) and {@code <id>.deleted}. All are named by ID, so that a recreated queue inherits
  * nothing. Methods throw {@link StorageException}.
  */
-final class QueueStores {
+record QueueStores(Engine engine, PartitionQueues partitions) {
 
     private static final String DELETED = ".deleted";
     private static final String SENT = ".sent";
-
-    private final Engine engine;
-    private final PartitionQueues partitions;
-
-    QueueStores(Engine engine, PartitionQueues partitions) {
-        this.engine = engine;
-        this.partitions = partitions;
-    }
 
     Ownership ownership() {
         return engine.ownership();

@@ -7,15 +7,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** The mounted ConfigMap, whose file and Spring properties form one version. */
-final class ConfigMapSource implements ConfigurationSource {
-
-    private final ConfigurationLoader loader;
-    private final ConfigMapVersions versions;
-
-    ConfigMapSource(ConfigurationLoader loader, ConfigMapVersions versions) {
-        this.loader = loader;
-        this.versions = versions;
-    }
+record ConfigMapSource(ConfigurationLoader loader, ConfigMapVersions versions) implements ConfigurationSource {
 
     @Override
     public String fingerprint() {

@@ -20,18 +20,10 @@ import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.TimeoutException;
 
 /** Checks Kafka's nodes and the consumer group, with requests that need no further ACL. Blocks. Thread-safe. */
-final class ClusterProbe implements YieldPolicy.Cluster {
+record ClusterProbe(Supplier<Admin> admin, String group) implements YieldPolicy.Cluster {
     private static final int NODE_TIMEOUT_MS = 2_000;
     /** This timeout is long enough for a request that first goes to an unreachable node, and then to another. */
     private static final int TIMEOUT_MS = 5_000;
-
-    private final Supplier<Admin> admin;
-    private final String group;
-
-    ClusterProbe(Supplier<Admin> admin, String group) {
-        this.admin = admin;
-        this.group = group;
-    }
 
     @Override
     public List<String> unreachableNodes() {

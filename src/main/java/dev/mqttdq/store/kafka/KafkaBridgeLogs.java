@@ -26,20 +26,9 @@ import java.util.stream.Stream;
  * Keeps track of the bridges' logs in Kafka. Each bridge has the entry {@code bridge/<name>} in the {@link UnitTable},
  * with one topic for each generation of its partitions. A new generation begins when the number of partitions changes.
  */
-final class KafkaBridgeLogs implements BridgeLogs {
+record KafkaBridgeLogs(UnitTableStore units, KafkaLogStore logs, KafkaCatalog catalog, Members members)
+        implements BridgeLogs {
     private static final String PREFIX = "bridge/";
-
-    private final UnitTableStore units;
-    private final KafkaLogStore logs;
-    private final KafkaCatalog catalog;
-    private final Members members;
-
-    KafkaBridgeLogs(UnitTableStore units, KafkaLogStore logs, KafkaCatalog catalog, Members members) {
-        this.units = units;
-        this.logs = logs;
-        this.catalog = catalog;
-        this.members = members;
-    }
 
     static LogId root(String bridge) {
         return new LogId(PREFIX + bridge);
