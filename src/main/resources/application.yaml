@@ -93,11 +93,6 @@ management:
         readiness:
           include: readinessState, started
 
-  metrics:
-    enable:
-      # Spring Integration's own timers would add a series for each partition and each rebuild.
-      spring.integration: false
-
 logging:
   level:
     # Keeps the startup log to the few lines that an operator needs.

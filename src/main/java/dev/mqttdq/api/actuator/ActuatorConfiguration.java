@@ -29,13 +29,17 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
 import org.springframework.boot.actuate.info.InfoContributor;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.micrometer.metrics.actuate.endpoint.MetricsEndpoint;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.integration.support.management.micrometer.MicrometerMetricsCaptor;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
 /**
@@ -235,6 +239,33 @@ public class ActuatorConfiguration {
             public MetricSnapshots scrape(Predicate<String> includedNames) {
                 meters.ifAvailable(SeriesMeters::refreshIfStale);
                 return super.scrape(includedNames);
+            }
+        };
+    }
+
+    /**
+     * Spring Integration's own timers would add a series for each partition and each rebuild. A meter filter would hide
+     * them, but each message would still look them up.
+     */
+    @Bean
+    static BeanDefinitionRegistryPostProcessor withoutIntegrationMeters() {
+        return beans -> beans.removeBeanDefinition(MicrometerMetricsCaptor.MICROMETER_CAPTOR_NAME);
+    }
+
+    /** Serves {@code /actuator/metrics}, which reads the meters without a scrape. */
+    @Bean
+    static MetricsEndpoint metricsEndpoint(MeterRegistry registry, SeriesMeters meters) {
+        return new MetricsEndpoint(registry) {
+            @Override
+            public MetricNamesDescriptor listNames() {
+                meters.refreshIfStale();
+                return super.listNames();
+            }
+
+            @Override
+            public @Nullable MetricDescriptor metric(String requiredMetricName, @Nullable List<String> tag) {
+                meters.refreshIfStale();
+                return super.metric(requiredMetricName, tag);
             }
         };
     }

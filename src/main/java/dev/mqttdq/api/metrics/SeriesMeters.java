@@ -7,30 +7,30 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.springframework.scheduling.annotation.Scheduled;
 
 /**
  * Registers the lines of {@link Series} as meters. Meters are added and removed with their bridges and queues, so none
- * becomes stale. A scrape gets all values from one snapshot that is at most a second old. Between scrapes, the refresh
- * interval grows with the number of lines, so that an idle service with many of them uses no more CPU.
+ * becomes stale. A scrape gets all values from one snapshot that is at most a second old. No snapshot is taken
+ * between scrapes, so the metrics cost nothing while nobody reads them.
  */
 public final class SeriesMeters {
 
-    private static final int LINES_PER_SECOND = 500;
-    private static final int MAX_SKIPPED_SECONDS = 60;
+    private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final MeterRegistry registry;
     private final Supplier<Map<Line, Double>> lines;
     private final Map<Line, Meter> meters = new HashMap<>();
     private volatile Map<Line, Double> values = Map.of();
-    private int skippedSeconds;
+    private long refreshedAtNanos;
 
     public SeriesMeters(MeterRegistry registry, Supplier<Map<Line, Double>> lines) {
         this.registry = registry;
         this.lines = lines;
+        refreshedAtNanos = nanoTime() - MAX_AGE_NANOS;
     }
 
     /** Formats lines in the Prometheus text format, version 0.0.4. */
@@ -40,23 +40,20 @@ public final class SeriesMeters {
         return registry.scrape();
     }
 
-    @Scheduled(fixedDelay = 1_000)
-    synchronized void tick() {
-        if (++skippedSeconds > Math.min(MAX_SKIPPED_SECONDS, values.size() / LINES_PER_SECOND)) {
+    /** Call it before the meters are read. The limit bounds the cost of scrapes, which need no login. */
+    public synchronized void refreshIfStale() {
+        if (nanoTime() - refreshedAtNanos >= MAX_AGE_NANOS) {
             refresh();
         }
     }
 
-    /** Refreshes the values unless the last tick has done so. Call it before a scrape. */
-    public synchronized void refreshIfStale() {
-        if (skippedSeconds > 0) {
-            refresh();
-        }
+    private long nanoTime() {
+        return registry.config().clock().monotonicTime();
     }
 
     /** Registers meters for the current lines and removes all others. */
     public synchronized void refresh() {
-        skippedSeconds = 0;
+        refreshedAtNanos = nanoTime();
         Map<Line, Double> now = lines.get();
         values = now;
         meters.entrySet().removeIf(meter -> {

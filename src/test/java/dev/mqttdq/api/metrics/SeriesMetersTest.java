@@ -3,33 +3,34 @@ package dev.mqttdq.api.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.api.metrics.Series.Line;
+import io.micrometer.core.instrument.MockClock;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.simple.SimpleConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SeriesMetersTest {
 
     @Test
-    void refreshesManyLinesRarelyButBeforeEachScrape() {
-        Map<Line, Double> lines = IntStream.range(0, 2_000)
-                .boxed()
-                .collect(Collectors.toMap(i -> new Line(Series.ALL.get(0), Tags.of("queue", "q" + i)), i -> 1.0));
+    void takesAtMostOneSnapshotASecond() {
+        MockClock clock = new MockClock();
         AtomicInteger snapshots = new AtomicInteger();
-        SeriesMeters meters = new SeriesMeters(new SimpleMeterRegistry(), () -> {
+        SeriesMeters meters = new SeriesMeters(new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock), () -> {
             snapshots.incrementAndGet();
-            return lines;
+            return Map.of();
         });
 
-        IntStream.range(0, 10).forEach(second -> meters.tick());
-        assertThat(snapshots).hasValue(2);
+        meters.refreshIfStale();
+        clock.add(Duration.ofMillis(999));
+        meters.refreshIfStale();
+        assertThat(snapshots).hasValue(1);
 
+        clock.add(Duration.ofMillis(1));
         meters.refreshIfStale();
-        meters.refreshIfStale();
-        assertThat(snapshots).hasValue(3);
+        assertThat(snapshots).hasValue(2);
     }
 
     @Test
