@@ -85,7 +85,7 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
         clientId =
                 ClientIds.of(settings, context.sending().node(), onDemand && index == 0 ? settings.poolSize() : index);
         Network network = context.runtime().network();
-        IoThread ioThread = network.nextIoThread();
+        IoThread ioThread = network.ioThreadOf(settings.name());
         loop = ioThread.loopOfBridge(
                 settings.name(), "connector-" + index, context.runtime().loop()::nanoTime);
         pumpTask = new CoalescedTask(loop, this::pump);

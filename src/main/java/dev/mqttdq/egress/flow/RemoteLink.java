@@ -168,25 +168,31 @@ final class RemoteLink {
         return new Allowance(member.windowed ? windowOf(member, now) : Long.MAX_VALUE, credit, delivered);
     }
 
+    /** It runs twice in each round of sending, so it uses no streams or lists unless other connections compete. */
     private long windowOf(Member member, long now) {
-        if (members.stream().allMatch(other -> other.inflightBytes == 0)) {
+        boolean isIdle = true;
+        boolean isContested = false;
+        for (Member other : members) {
+            isIdle &= other.inflightBytes == 0;
+            isContested |= other != member && other.wantsWindow;
+        }
+        if (isIdle) {
             controller.idle(now);
         }
         long window = controller.windowBytes();
         long used = 0;
         long uncontested = 0;
-        List<Member> contenders = new ArrayList<>();
         for (Member other : members) {
             long bytes = other == member ? 0 : countedBytes(other, member, window);
             used += bytes;
-            if (other == member || other.wantsWindow) {
-                contenders.add(other);
-            } else {
-                uncontested += bytes;
-            }
+            uncontested += other.wantsWindow ? 0 : bytes;
         }
-        long share = (long) ((window - uncontested) * shares(contenders).applyAsDouble(member));
-        return Math.min(share, window - used);
+        if (!isContested) {
+            return window - used;
+        }
+        List<Member> contenders = new ArrayList<>(members);
+        contenders.removeIf(other -> other != member && !other.wantsWindow);
+        return Math.min((long) ((window - uncontested) * shares(contenders).applyAsDouble(member)), window - used);
     }
 
     /**

@@ -60,6 +60,8 @@ public final class Network implements AutoCloseable {
 
     private final TlsClients tls;
     private final BrokerConnection.Services services;
+    private final Map<String, IoThread> bridgeThreads = new ConcurrentHashMap<>();
+
     /** The shared connections by server and exact client ID, or by remote and index among its connections. */
     private final Map<List<Object>, SharedConnection> shared = new ConcurrentHashMap<>();
 
@@ -155,6 +157,14 @@ public final class Network implements AutoCloseable {
     /** The I/O threads, round-robin. */
     public IoThread nextIoThread() {
         return new IoThread(platform.nextIoThread());
+    }
+
+    /**
+     * The one I/O thread of all connectors of a bridge, and so of the connection that they share. With several threads,
+     * each message and each acknowledgement would wake a second one, which at a low rate costs more than the sending.
+     */
+    public IoThread ioThreadOf(String bridge) {
+        return bridgeThreads.computeIfAbsent(bridge, any -> nextIoThread());
     }
 
     /**
@@ -272,8 +282,9 @@ public final class Network implements AutoCloseable {
                 return onOnlyConnection(watch.loginLimit(), settings, listener);
             }
             if (settings.options().has(ConnectionOptions.Feature.SHARE_CLIENT_ID)) {
-                return new SharedPublisher(
-                        shared(List.of(broker.key(), settings.clientId())), settings, thread, listener);
+                SharedConnection ofBridge = shared.computeIfAbsent(
+                        List.of(broker.key(), settings.clientId()), any -> new SharedConnection(services, thread));
+                return new SharedPublisher(ofBridge, settings, thread, listener);
             }
             int index = pooledIndex(settings);
             if (index >= 0) {
