@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Assembles and starts the Netty handlers of one socket to a broker. Belongs to the connection's I/O thread.
  *
  * <pre>
- * socket - [ByteMeter] - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
+ * socket - ByteMeter - KeepAliveHandler - [proxy] - [TLS] - [WebSocket] - MqttFrameDecoder - Netty codec
  *        - ConnectHandler - [TokenRenewal] - OutboundHandler - InboundHandler
  * </pre>
  */
@@ -93,7 +93,7 @@ final class BrokerPipeline {
                 events);
         keepAlive = new KeepAliveHandler(outbound, inbound::appliesBackpressure, events::failed, context.ignoresPings);
 
-        ChannelPipeline handlers = channel.pipeline().addFirst(keepAlive);
+        ChannelPipeline handlers = channel.pipeline().addFirst(outbound.socketBytes, keepAlive);
         tls = target.tls() == null ? null : target.tls().handler(broker, settings.clientId());
         if (tls != null) {
             handlers.addLast(tls);

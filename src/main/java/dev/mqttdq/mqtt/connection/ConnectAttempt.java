@@ -15,7 +15,6 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.ReasonCodes;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
-import dev.mqttdq.mqtt.transport.ByteMeter;
 import dev.mqttdq.mqtt.transport.Tunnels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -253,7 +252,7 @@ final class ConnectAttempt {
                         }
                         pipeline = new SocketAttempt(channel, target, addressIndex).handlers;
                         if (!broker.isLocal() && broker.certificates() == null) {
-                            channel.pipeline().addFirst(new ByteMeter(meters.of(broker.name())));
+                            pipeline.outbound.socketBytes.addTo(meters.of(broker.name()));
                         }
                     }
                 })

@@ -13,7 +13,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.mqtt.MqttMessage;
@@ -65,6 +64,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
 
     private final ConfirmationSchedule schedule = new ConfirmationSchedule();
     final Qos0Confirmer confirmer = new Qos0Confirmer();
+    final ByteMeter socketBytes = new ByteMeter();
     private Runnable afterPubrel = () -> {};
 
     // The state of writing packets.
@@ -429,7 +429,7 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
                 nextResponse = Math.min(nextResponse, request.end);
             }
         }
-        long accepted = Math.min(nextResponse, written - pendingBytes());
+        long accepted = Math.min(nextResponse, written - socketBytes.pendingBytes());
         inTransit = progress.sample(confirmed, accepted, now());
         // If the broker has answered a later packet, it has the earlier one too, so the missing response is not due to
         // the transfer.
@@ -443,15 +443,6 @@ final class OutboundHandler extends ChannelInboundHandlerAdapter {
         }
         confirmedAtLastSample = confirmed;
         confirmQos0AtIntervals();
-    }
-
-    /**
-     * Returns the bytes that the socket has not accepted yet. They are read from the outbound buffer, as Netty's
-     * IdleStateHandler does, to include partial writes.
-     */
-    private long pendingBytes() {
-        ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        return buffer == null ? 0 : ByteMeter.pendingBytes(buffer);
     }
 
     /** Whether a ping may be queued behind data that is still in transit. */

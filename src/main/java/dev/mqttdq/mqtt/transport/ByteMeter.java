@@ -3,30 +3,28 @@ package dev.mqttdq.mqtt.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelProgressiveFuture;
+import io.netty.channel.ChannelProgressiveFutureListener;
 import io.netty.channel.ChannelPromise;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the bytes of one socket in both directions. It sits between the socket and TLS, and counts outgoing bytes only
- * once the socket has accepted them: a large message that a disconnect interrupts counts only in part.
+ * Counts the bytes of one socket in both directions. It sits below TLS, and counts outgoing bytes only once the socket
+ * has accepted them: a large message that a disconnect interrupts counts only in part. Belongs to the socket's thread.
  */
 public final class ByteMeter extends ChannelDuplexHandler {
 
-    /** While a write is pending, the socket's outbound buffer is sampled at this interval, to count partial writes. */
-    private static final long SAMPLE_MILLIS = 100;
+    private LongAdder total = new LongAdder();
+    private long pendingBytes;
 
-    /** Netty adds this to the pending byte count for each queued write. */
-    private static final int WRITE_OVERHEAD = 96;
+    /** Adds the bytes to the total of a link. Call it before the socket connects. */
+    public void addTo(LongAdder ofLink) {
+        total = ofLink;
+    }
 
-    private final LongAdder total;
-    private long queued;
-    private long counted;
-    private boolean sampling;
-
-    public ByteMeter(LongAdder total) {
-        this.total = total;
+    /** The written bytes that the socket has not accepted yet. */
+    public long pendingBytes() {
+        return pendingBytes;
     }
 
     @Override
@@ -37,41 +35,37 @@ public final class ByteMeter extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        queued += ((ByteBuf) message).readableBytes();
-        var unused = ctx.write(message, promise);
+        Write write = new Write(((ByteBuf) message).readableBytes(), promise);
+        pendingBytes += write.bytes;
+        var unused = ctx.write(message, ctx.newProgressivePromise().addListener(write));
     }
 
-    @Override
-    public void flush(ChannelHandlerContext ctx) {
-        ctx.flush();
-        count(ctx);
-    }
+    private final class Write implements ChannelProgressiveFutureListener {
+        private final int bytes;
+        private final ChannelPromise promise;
+        private long accepted;
 
-    private void count(ChannelHandlerContext ctx) {
-        ChannelOutboundBuffer buffer = ctx.channel().unsafe().outboundBuffer();
-        // A closed socket has discarded what was pending.
-        if (buffer == null || !ctx.channel().isActive()) {
-            return;
+        Write(int bytes, ChannelPromise promise) {
+            this.bytes = bytes;
+            this.promise = promise;
         }
-        long written = queued - pendingBytes(buffer);
-        if (written > counted) {
-            total.add(written - counted);
-            counted = written;
-        }
-        if (counted < queued && !sampling) {
-            sampling = true;
-            var unused = ctx.executor().schedule(() -> sample(ctx), SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
-        }
-    }
 
-    /** The bytes that the socket has not accepted yet. */
-    public static long pendingBytes(ChannelOutboundBuffer buffer) {
-        long overhead = (long) WRITE_OVERHEAD * buffer.size();
-        return Math.max(0, buffer.totalPendingWriteBytes() - buffer.currentProgress() - overhead);
-    }
+        @Override
+        public void operationProgressed(ChannelProgressiveFuture write, long progress, long ofBytes) {
+            total.add(progress - accepted);
+            pendingBytes -= progress - accepted;
+            accepted = progress;
+        }
 
-    private void sample(ChannelHandlerContext ctx) {
-        sampling = false;
-        count(ctx);
+        @Override
+        public void operationComplete(ChannelProgressiveFuture write) {
+            if (write.isSuccess()) {
+                operationProgressed(write, bytes, bytes);
+                promise.trySuccess();
+            } else {
+                pendingBytes -= bytes - accepted;
+                promise.tryFailure(write.cause());
+            }
+        }
     }
 }
