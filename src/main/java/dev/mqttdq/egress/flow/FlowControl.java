@@ -66,7 +66,7 @@ public final class FlowControl {
      * retained.
      */
     public void sentRetained(long now) {
-        throttledUntil = now + link.chargeRetained(now);
+        throttledUntil = now + link.retained.charge(now);
     }
 
     /** Nanoseconds until a rate limit should be tried again; zero or less if none is reached. */
@@ -101,7 +101,7 @@ public final class FlowControl {
         Bottleneck own = backlogged ? reachedLimit(now) : withoutBacklog;
         Bottleneck reached = rateLimited || pace != null ? Bottleneck.RATE_LIMIT : own;
         if (reached != Bottleneck.NONE) {
-            bottleneck = reached != Bottleneck.RATE_LIMIT && link.isCongested() ? Bottleneck.LINK : reached;
+            bottleneck = reached != Bottleneck.RATE_LIMIT && link.roundTrip.isCongested() ? Bottleneck.LINK : reached;
             bottleneckAt = now;
         } else if (now - bottleneckAt >= BOTTLENECK_VISIBLE) {
             bottleneck = Bottleneck.NONE;
@@ -119,6 +119,7 @@ public final class FlowControl {
     }
 
     public FlowStats stats() {
-        return new FlowStats(link.rttNanos(), Math.min(window.capacity(), link.windowMessages()), bottleneck, pace);
+        return new FlowStats(
+                link.roundTrip.nanos(), Math.min(window.capacity(), link.windowMessages()), bottleneck, pace);
     }
 }

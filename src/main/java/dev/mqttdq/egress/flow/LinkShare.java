@@ -1,7 +1,6 @@
 package dev.mqttdq.egress.flow;
 
 import dev.mqttdq.message.Qos;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,16 +10,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LinkShare implements AutoCloseable {
 
-    private static final long QUEUEING_THRESHOLD = Duration.ofMillis(20).toNanos();
-    private static final long LONG_RTT_NANOS = Duration.ofMillis(250).toNanos();
     private static final int SMOOTHING = 8;
+
+    public final RoundTrip roundTrip = new RoundTrip();
+    public final RetainedQuota.Use retained;
 
     private final RemoteLink link;
     private final RemoteLink.Member member;
     private RemoteLink.Allowance allowance = RemoteLink.Allowance.UNLIMITED;
     private boolean wantsWindow;
     private long inflightBytes;
-    private int retainedInflight;
 
     /**
      * The window that is actually used. It grows toward the allowance only with this connection's own acknowledgements,
@@ -32,8 +31,6 @@ public final class LinkShare implements AutoCloseable {
     private long meanCost;
     private long acknowledgedBytes;
     private @Nullable Sent lastAcknowledged;
-    private long smoothedRtt;
-    private long minRtt = Long.MAX_VALUE;
 
     /**
      * A message in flight.
@@ -44,6 +41,7 @@ public final class LinkShare implements AutoCloseable {
 
     LinkShare(RemoteLink link, int priority, boolean autoWindow) {
         this.link = link;
+        retained = link.retained.new Use();
         member = new RemoteLink.Member(priority, autoWindow);
         link.add(member);
     }
@@ -53,8 +51,7 @@ public final class LinkShare implements AutoCloseable {
         Sent last = lastAcknowledged;
         if (last != null) {
             long rtt = now - last.atNanos;
-            smoothedRtt = smoothedRtt == 0 ? rtt : smoothedRtt + (rtt - smoothedRtt) / SMOOTHING;
-            minRtt = Math.min(minRtt, rtt);
+            roundTrip.measured(rtt);
             if (link.isManaged()) {
                 link.acknowledged(acknowledgedBytes, last.deliveredBefore, last.atNanos, rtt, now);
             }
@@ -90,24 +87,7 @@ public final class LinkShare implements AutoCloseable {
 
     /** Whether {@code max_bytes_per_second} and the retained messages in flight allow another message. */
     public boolean hasCredit() {
-        return batchBytes < allowance.creditBytes() && !awaitsRetainedConfirmation();
-    }
-
-    /**
-     * Whether the link has its maximum of unconfirmed retained messages. A connection that has none of them may still
-     * send one, so that those of a dead connection cannot block it.
-     */
-    public boolean awaitsRetainedConfirmation() {
-        return retainedInflight > 0 && link.retainedInflight.get() >= link.maxRetainedInflight;
-    }
-
-    /** The number of this connection's unconfirmed retained messages has changed by this much. */
-    public void countRetained(int change) {
-        // A late response can follow the close.
-        if (link.maxRetainedInflight > 0 && retainedInflight + change >= 0) {
-            retainedInflight += change;
-            link.retainedInflight.addAndGet(change);
-        }
+        return batchBytes < allowance.creditBytes() && !retained.awaitsConfirmation();
     }
 
     public Sent send(long bytes, Qos qos, long now) {
@@ -139,24 +119,6 @@ public final class LinkShare implements AutoCloseable {
         return link.packetBytes(member);
     }
 
-    /** Includes queueing; 0 before the first acknowledgement. */
-    public long rttNanos() {
-        return smoothedRtt;
-    }
-
-    /**
-     * Whether this time is too short for a response from the remote. It is always false on a link with a short round
-     * trip, where scheduling delays distort the measurement.
-     */
-    public boolean isBelowRoundTrip(long nanos) {
-        return minRtt != Long.MAX_VALUE && minRtt >= LONG_RTT_NANOS && nanos < minRtt - minRtt / 10;
-    }
-
-    /** Whether messages queue up on the way, so that a larger window would not help. */
-    public boolean isCongested() {
-        return smoothedRtt - minRtt > minRtt / 2 + QUEUEING_THRESHOLD;
-    }
-
     public void setAwaitsSubscriber(boolean awaits) {
         member.awaitsSubscriber = awaits;
     }
@@ -171,12 +133,7 @@ public final class LinkShare implements AutoCloseable {
 
     @Override
     public void close() {
-        countRetained(-retainedInflight);
+        retained.close();
         link.remove(member);
-    }
-
-    /** Counts a retained message, and returns the nanoseconds until the remote can retain another. */
-    long chargeRetained(long now) {
-        return link.retainedRate.charge(now).toNanos();
     }
 }

@@ -1,9 +1,7 @@
 package dev.mqttdq.egress.flow;
 
-import dev.mqttdq.loop.RateLimit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -21,7 +19,6 @@ final class RemoteLink {
     private static final double MAX_WEIGHT_RATIO = 64;
 
     private static final double BURST_SECONDS = 0.05;
-    private static final double RETAINED_INFLIGHT_SECONDS = 0.7;
 
     /**
      * A compressed batch of messages should take at most this long on the link. The next constant is a minimum size,
@@ -75,15 +72,7 @@ final class RemoteLink {
     }
 
     private final long maxBytesPerSecond;
-    final RateLimit retainedRate;
-
-    /**
-     * The limit on unconfirmed retained messages; 0 for none. After a stall, those in flight can arrive together and
-     * exceed the remote's rate limit.
-     */
-    final int maxRetainedInflight;
-
-    final AtomicInteger retainedInflight = new AtomicInteger();
+    final RetainedQuota retained;
     private final List<Member> members = new ArrayList<>();
     private final WindowController controller = new WindowController();
     private long delivered;
@@ -92,8 +81,7 @@ final class RemoteLink {
 
     /** Both rates are 0 for no cap. */
     RemoteLink(long maxBytesPerSecond, int maxRetainedPerSecond) {
-        retainedRate = new RateLimit(maxRetainedPerSecond);
-        maxRetainedInflight = (int) Math.ceil(RETAINED_INFLIGHT_SECONDS * maxRetainedPerSecond);
+        retained = new RetainedQuota(maxRetainedPerSecond);
         this.maxBytesPerSecond = maxBytesPerSecond;
     }
 

@@ -263,7 +263,7 @@ public final class MessageSender extends Sender<Delivery> {
     private boolean isBlockedByQos0(ConnectorState state) {
         return !state.isPublishing()
                 || isRestricted()
-                || link.awaitsRetainedConfirmation()
+                || link.retained.awaitsConfirmation()
                 || feeds.any(PartitionFeed::awaitsSettlement);
     }
 

@@ -227,7 +227,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
     @Override
     public final boolean isTooEarlyForReaction() {
         return inflight.stream()
-                .allMatch(packet -> packet.hasPubrec() || link.isBelowRoundTrip(now() - packet.sentAtNanos()));
+                .allMatch(packet -> packet.hasPubrec() || link.roundTrip.isLongerThan(now() - packet.sentAtNanos()));
     }
 
     @Override

@@ -55,7 +55,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
         exchange.crossTopicWait = crossTopicWait(sender.settings);
         sender.window.add(publish);
         if (publish.retain()) {
-            sender.link.countRetained(1);
+            sender.link.retained.count(1);
         }
         sent = sender.link.send(publish.packetSize(), publish.qos(), sender.now());
     }
@@ -154,7 +154,7 @@ public abstract class Transmission implements PublishAttempt, Consumer<@Nullable
             state = State.COMPLETED;
             sender.window.remove(publish, writtenQos0);
             if (publish.retain()) {
-                sender.link.countRetained(-1);
+                sender.link.retained.count(-1);
             }
             leaveLink(Sender.isResponse(failure));
             sender.completed(this, failure);
