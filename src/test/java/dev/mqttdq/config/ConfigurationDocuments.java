@@ -71,7 +71,7 @@ final class ConfigurationDocuments {
             Map.entry("bridges.proto_fallback", "`true` if both `proto_ver` are unset"),
             Map.entry("bridges.clientid_prefix", "the remote's, then `<name>-`"),
             Map.entry("bridges.keepalive_s", "the remote's"),
-            Map.entry("bridges.pool_size", "`4`; `1` with `remote = local`"),
+            Map.entry("bridges.pool_size", "`4`, at most `buffer_pool_size`; `1` with `remote = local`"),
             Map.entry("bridges.buffer_pool_size", "`4`; `1` with `remote = local`"),
             Map.entry("remotes.clientid_prefix", "`dq-<site ID>-`"),
             Map.entry("remotes.session_expiry_s", "`1209600`; `86400` in a cluster"),

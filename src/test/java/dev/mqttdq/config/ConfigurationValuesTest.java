@@ -203,6 +203,10 @@ class ConfigurationValuesTest {
                         .notices())
                 .singleElement()
                 .satisfies(notice -> assertThat(notice.text()).contains("is smaller than pool_size"));
+        assertThat(ConfigurationSources.valid("buffer_pool_size = 1", "").load().notices())
+                .isEmpty();
+        assertThat(ConfigurationSources.valid("buffer_pool_size = 2", "").load().notices())
+                .isEmpty();
     }
 
     @Test

@@ -214,12 +214,14 @@ final class DerivedDefaults {
 
     /**
      * A bridge to Azure Event Grid gets one connection, because that alone can use up the rate of a namespace with one
-     * throughput unit.
+     * throughput unit. No bridge gets more connections than partitions, because the others would stay idle.
      */
     private static @Nullable String poolSize(Section bridge) {
-        return bridge.remote().profile() == Profile.AZURE_EVENT_GRID
-                ? "1"
-                : singleForCommands(bridge, "buffer_pool_size");
+        if (bridge.remote().profile() == Profile.AZURE_EVENT_GRID) {
+            return "1";
+        }
+        String partitions = bridge.written.getOrDefault("buffer_pool_size", "").toString();
+        return partitions.matches("[1-3]") ? partitions : singleForCommands(bridge, "buffer_pool_size");
     }
 
     /**
