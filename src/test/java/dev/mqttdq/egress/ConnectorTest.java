@@ -250,7 +250,8 @@ class ConnectorTest {
         assertThat(cause(pool)).isEqualTo(DeliveryProblem.Cause.POISON_SUSPECTED);
 
         append(queue, 1, Qos.AT_LEAST_ONCE, 10);
-        remote.runFor(Duration.ofSeconds(5));
+        // The wait below lasts hang_up_timeout_s. A retry just before its end delays the last one by a slot of 10 s.
+        remote.runFor(Duration.ofSeconds(11));
         remote.runUntil("all is settled", () -> queue.snapshot().messages() == 0);
         assertThat(queue.settled()).containsEntry(0L, Settlement.dropped(DropReason.HUNG_UP));
     }
