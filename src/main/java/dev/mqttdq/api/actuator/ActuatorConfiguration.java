@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
+import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
+import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.info.InfoContributor;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -257,13 +259,15 @@ public class ActuatorConfiguration {
     static MetricsEndpoint metricsEndpoint(MeterRegistry registry, SeriesMeters meters) {
         return new MetricsEndpoint(registry) {
             @Override
+            @ReadOperation
             public MetricNamesDescriptor listNames() {
                 meters.refreshIfStale();
                 return super.listNames();
             }
 
             @Override
-            public @Nullable MetricDescriptor metric(String requiredMetricName, @Nullable List<String> tag) {
+            @ReadOperation
+            public @Nullable MetricDescriptor metric(@Selector String requiredMetricName, @Nullable List<String> tag) {
                 meters.refreshIfStale();
                 return super.metric(requiredMetricName, tag);
             }
