@@ -80,9 +80,10 @@ public final class LinkShare implements AutoCloseable {
     }
 
     public boolean hasWindow() {
-        return inflightBytes == 0
-                || allowance.windowBytes() == Long.MAX_VALUE
-                || inflightBytes < Math.min(pacedWindow, allowance.windowBytes());
+        return !allowance.yields()
+                && (inflightBytes == 0
+                        || allowance.windowBytes() == Long.MAX_VALUE
+                        || inflightBytes < Math.min(pacedWindow, allowance.windowBytes()));
     }
 
     /** Whether {@code max_bytes_per_second} and the retained messages in flight allow another message. */

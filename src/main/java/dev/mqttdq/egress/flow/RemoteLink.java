@@ -6,7 +6,7 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Divides the in-flight window and the byte rate of one remote among its connections, weighted by priority. Only
- * connections that want more take part, so no capacity is wasted. An idle connection may always send one message of any
+ * connections that want more take part, so no capacity is wasted. An idle connection may send one message of any
  * size. So an alarm waits only for the link's own short queue, and no connection has to wake another. Thread-safe;
  * connections call it once per round of sending.
  */
@@ -46,6 +46,12 @@ final class RemoteLink {
         private boolean wantsWindow;
         private long inflightBytes;
 
+        /** Whether more than the link's whole window is in flight, when that last began, and how long it lasted. */
+        private boolean exceedsWindow;
+
+        private long exceededAt;
+        private long exceededFor;
+
         /**
          * Whether it has messages of a topic that had a subscriber before, but has had none since the connect. Set
          * without the lock.
@@ -66,9 +72,10 @@ final class RemoteLink {
      *
      * @param creditBytes may be sent under the rate cap; the last message may exceed it
      * @param delivered the total of bytes acknowledged on the link
+     * @param yields whether it must send nothing, even if it is idle
      */
-    record Allowance(long windowBytes, long creditBytes, long delivered) {
-        static final Allowance UNLIMITED = new Allowance(Long.MAX_VALUE, Long.MAX_VALUE, 0);
+    record Allowance(long windowBytes, long creditBytes, long delivered, boolean yields) {
+        static final Allowance UNLIMITED = new Allowance(Long.MAX_VALUE, Long.MAX_VALUE, 0, false);
     }
 
     private final long maxBytesPerSecond;
@@ -153,7 +160,26 @@ final class RemoteLink {
                     .count();
             credit = (long) Math.ceil(maxBytesPerSecond * BURST_SECONDS / senders - member.debt);
         }
-        return new Allowance(member.windowed ? windowOf(member, now) : Long.MAX_VALUE, credit, delivered);
+        long window = member.windowed ? windowOf(member, now) : Long.MAX_VALUE;
+        return new Allowance(window, credit, delivered, member.outranked && yields(member, now));
+    }
+
+    /**
+     * After a message that exceeded the window, a connection lets the backlog of a higher priority go first. Otherwise a
+     * series of pictures would take almost all of a link with a deep buffer. It waits at most as long as that message
+     * took, so that a stalled connection cannot block it.
+     */
+    private boolean yields(Member member, long now) {
+        boolean exceedsWindow = member.inflightBytes > controller.windowBytes();
+        if (exceedsWindow && !member.exceedsWindow) {
+            member.exceededAt = now;
+        } else if (member.exceedsWindow) {
+            member.exceededFor = now - member.exceededAt;
+        }
+        member.exceedsWindow = exceedsWindow;
+        return member.exceededFor > 0
+                && now - member.exceededAt < 2 * member.exceededFor
+                && members.stream().anyMatch(other -> other.priority > member.priority && other.wantsWindow);
     }
 
     /** It runs twice in each round of sending, so it uses no streams or lists unless other connections compete. */
