@@ -78,7 +78,7 @@ public final class PartitionFeed {
     private static final int READ_BYTES = 256 << 10;
 
     /** New messages are read in small portions, because a newer one cannot overtake those that are read. */
-    private static final int LIVE_BATCH = 8;
+    private static final int LIVE_BATCH = 4;
 
     private final PartitionQueue queue;
     private final SerialLoop loop;
