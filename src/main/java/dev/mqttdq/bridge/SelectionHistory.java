@@ -11,9 +11,12 @@ import java.util.stream.Stream;
  *
  * @param previous the earlier topics, newest first
  * @param moving whether the source session may still hold messages from before those edits
- * @param neighbours fingerprints of the bridges that forward some of the same topics to other remotes
- * @param unaffectedBridges the neighbours before those edits. No topic has moved to one that is unchanged.
- * @param inherited the {@code renamed_from} whose topics were added to the previous ones; empty for none
+ * @param neighbours a hash of the name and the topics of each bridge that forwards some of the same topics to another
+ *     remote
+ * @param unaffectedBridges those hashes before the edits. A bridge whose hash is still the same has not gained any
+ *     topic.
+ * @param inherited the bridge's former name (the setting {@code renamed_from}), if that bridge's topics were added to
+ *     {@code previous}; otherwise empty
  */
 record SelectionHistory(
         Selection current,

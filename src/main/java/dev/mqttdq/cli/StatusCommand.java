@@ -180,8 +180,8 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
     }
 
     /**
-     * The notes that the table's REASON column does not show: the advice for any loss at the source and, for a bridge
-     * with the status {@code ok}, which has no reason, also its advice and warnings.
+     * The notes that the table's REASON column does not show: the advice for messages that the source broker has
+     * dropped and, for a bridge with the status {@code ok}, which has no reason, also its advice and warnings.
      */
     private static Stream<String> notes(BridgeSummary bridge) {
         Stream<String> remedies =

@@ -22,7 +22,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param limitBytes queue.max_total_bytes; if that is auto, the size that the free space lets it reach
  * @param oldestAgeMs Age of its oldest message; 0 if there is none
  * @param problem The current error; null if there is none
- * @param broken whether it cannot store now; only nodes tell one another
+ * @param broken whether it cannot store now. Instances exchange this field, but the public API omits it.
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.ALWAYS)
@@ -57,7 +57,7 @@ public record BufferSnapshot(
             Arrays.fill(limits, configuredBytes);
             return limits;
         }
-        // Take the spare room from the largest partition, because it has measured the free space most recently.
+        // A partition measures the free space as it grows, so the largest one probably has the latest value.
         PartitionSnapshot largest = partitions.stream()
                 .filter(partition -> partition.limitBytes() < Long.MAX_VALUE)
                 .max(Comparator.comparingLong(PartitionSnapshot::diskShare))

@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
 
 /**
- * Copies a data directory of the disk engine to Kafka: bridges, orphaned queues, message queues, dead letters and
- * client IDs. The client IDs keep their sessions, in which the source brokers buffer new messages meanwhile. An
- * instance runs only once.
+ * Copies a data directory of the disk engine to Kafka: bridges, the orphaned queues of removed bridges, message queues,
+ * dead letters and client IDs. The client IDs keep their sessions, in which the source brokers buffer new messages
+ * meanwhile. Each object of this class serves one run.
  */
 public final class Migration {
     private static final List<String> DOCUMENTS = List.of(
@@ -212,8 +212,9 @@ public final class Migration {
             List<LogId> to = target.mirror(bridge.getKey(), bridge.getValue()).all();
             for (int i = 0; i < from.size(); i++) {
                 String part = from.get(i).equals(bridge.getValue().deadLetters()) ? "dead letters" : "partition " + i;
-                // Remove the stream ID of a batched link from the keys. The copies get new offsets, which the link's
-                // receiver would mistake for positions in that stream that it has already stored.
+                // A bridge that sends batches identifies each message by a stream ID and its offset, so that the
+                // receiver can discard duplicates. The copies get new offsets, which the receiver might know already,
+                // so remove the stream ID from their keys.
                 UnaryOperator<@Nullable String> keys =
                         from.get(i).equals(bridge.getValue().deadLetters()) ? key -> key : StreamKeys::withoutStream;
                 total += copy("Bridge " + bridge.getKey() + ", " + part, from.get(i), to.get(i), targets, keys);
@@ -282,7 +283,7 @@ public final class Migration {
         }
     }
 
-    /** Opens the log without limits or keys, so that nothing is dropped or replaced. */
+    /** Opens the log without size limits and without replacement by key, so that it keeps every message. */
     private static PartitionQueue open(PartitionQueues engine, LogId log) {
         PartitionQueue queue = StoreFutures.await(
                 engine.begin(log, new PartitionId("migrate", 0), PartitionSettings.UNLIMITED, new QueueCounters()));

@@ -19,10 +19,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the {@link StreamPositions} of a bridge durable, by which it recognizes the messages of a repeated batch. A
- * message's position is first stored in its record key, and so atomically with it. It is then copied to the
- * {@link PositionLog}. Until then the partition <i>holds</i> the message, which means that it does not deliver it,
- * because the key is gone once the message is delivered. After a crash, the documents and the keys of the later
- * messages give all positions. Belongs to the ingress loop.
+ * message's <i>position</i> is its sequence number in the sender's stream. It is first stored in its record key, and so
+ * atomically with it. It is then copied to the {@link PositionLog}. Until then the partition <i>holds</i> the message,
+ * which means that it does not deliver it, because the key is gone once the message is delivered. After a crash, the
+ * log's documents and the keys of the later messages give all positions. Belongs to the ingress loop.
  */
 public final class PositionStore {
 
@@ -33,7 +33,7 @@ public final class PositionStore {
 
     private static final Pattern KEY = Pattern.compile("batch (\\d{1,5}) (\\S+) (\\d{1,16})(?: (\\d{1,16}))?");
 
-    /** The most messages of a partition that are read after a crash. This exceeds what one commit can append to it. */
+    /** The most messages of a partition that are read after a crash. One write to the partition appends fewer. */
     private static final int MAX_RECOVERED = 3 * BatchHeader.MAX_MESSAGES;
 
     private static final int READ_MESSAGES = 1_000;
@@ -49,8 +49,8 @@ public final class PositionStore {
     private List<Long> endOffsets = List.of();
 
     /**
-     * Whether the bridge sends no receipts. It is true until it is set or loaded, because a receipt that should not be
-     * sent is a greater risk than a missing one.
+     * Whether the bridge sends no receipts, which tell the sender that it may delete a batch. It is true until it is
+     * set or loaded, because a wrong receipt can lose messages, while a missing one only repeats them.
      */
     private boolean listenOnly = true;
 
@@ -90,7 +90,8 @@ public final class PositionStore {
      * The record key that stores a message's position. It holds only the length of the batch topic, which is enough
      * because the message's topic starts with that topic.
      *
-     * @param settledBelow 0, or a {@link StreamPositions.Stream#settledBelow} that no document has yet
+     * @param settledBelow the position below which the sender will repeat nothing, if that is not saved yet; otherwise
+     *     0
      */
     static String recordKey(String batchTopic, String stream, long position, long settledBelow) {
         return "batch " + batchTopic.length() + " " + stream + " " + position

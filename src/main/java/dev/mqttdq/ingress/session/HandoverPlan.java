@@ -52,9 +52,9 @@ record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, R
 
     /**
      * Whether the configured client ID must be replaced by another, because its session was created under the former
-     * node name and may belong to another site. It is never replaced at the local broker, because a copy has one of its
-     * own; with a fixed {@code clientid}, which allows no other; or in a share group, where an idle member would hold
-     * back a part of the messages.
+     * node name and may belong to another site. It is never replaced at the local broker, because a cloned site has its
+     * own local broker; with a fixed {@code clientid}, which allows no other; or in a share group, where an idle member
+     * would hold back a part of the messages.
      */
     private static boolean mustAvoid(LocalSubscription configured, SessionStore store) {
         SessionOwners owners = store.owners();
@@ -67,8 +67,9 @@ record HandoverPlan(LocalSubscription target, List<LocalSubscription> drained, R
         return switch (answer) {
             case COPIED -> true;
             case RENAMED -> !owners.formerLogin(key, source).equals(source);
-            // The name may have changed long ago under release 0.5.0. An upgrade must not change the client ID then,
-            // unless the stored filters show that the name is new.
+            // Release 0.5.0 did not record changes of the node name, so the change may be old. An upgrade must not
+            // change the client ID then, unless stored filters still contain the former name, which shows that the
+            // change is recent.
             case PENDING ->
                 !Objects.requireNonNull(owners.change()).mayPredateUpgrade()
                         || !RenamedTopics.of(List.of(key), configured, store)

@@ -175,7 +175,7 @@ public final class AccessControl {
                 : password.equals(password(client.username()));
     }
 
-    /** Whether the client may subscribe to this filter: the full topic of the SUBSCRIBE, or a plain filter. */
+    /** Whether the client may subscribe to this filter, which may start with {@code $queue/}. */
     public boolean allows(ClientName client, String filter) {
         return allows(client, false, filter);
     }

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The <i>setbacks</i> of the system clock: the occasions on which it fell behind the last known time, and has not
  * caught up since. The clock was wrong either before or after each of them. A later forward jump that makes up for a
- * setback may therefore be a mere correction, and does not prove that the service was down for that long. Not
+ * setback may therefore be a mere correction, and does not prove that the service was down for that long. <i>Message
+ * time</i> is the clock that stamps arriving messages; unlike the system clock, it never runs backwards. Not
  * thread-safe.
  */
 final class ClockSetbacks {
@@ -47,7 +48,10 @@ final class ClockSetbacks {
         return oldest;
     }
 
-    /** Shifts all setbacks when the message clock skips an {@linkplain ClockOverlaps overlap}. */
+    /**
+     * Shifts all setbacks when the message clock jumps over times that an earlier run may have used; see {@link
+     * ClockOverlaps}.
+     */
     void renumber(long skipMillis) {
         open.replaceAll(each -> new Setback(each.firstStamp + skipMillis, each.offset + skipMillis));
     }

@@ -38,19 +38,24 @@ final class DispatchedMessages {
 
     private final DelayedMessages delayed = new DelayedMessages();
     /**
-     * The offsets of the undispatched messages before {@link #nextOffset}, and of the released ones that were
-     * dispatched ahead of it.
+     * The offsets of the undispatched messages before {@link #nextOffset}. It also has later ones that were dispatched
+     * out of order and then requeued.
      */
     private final OffsetBitmap behind = new OffsetBitmap();
 
-    /** The deferred messages, which are not due until they are recalled. */
+    /**
+     * The messages that the reader has returned because their topic must wait. They are not due until it recalls them.
+     */
     private final OffsetBitmap deferred = new OffsetBitmap();
 
     private long deferredCount;
     private long nextOffset;
     private boolean retriedNext;
 
-    /** Whether a group index decides what is due. Messages are then dispatched in any order, and have no ranks. */
+    /**
+     * Whether the queue has message groups, such as one per device. A separate index then picks the next message of a
+     * group, so messages are dispatched in any order, and have no ranks.
+     */
     private boolean grouped;
 
     /**
@@ -117,7 +122,7 @@ final class DispatchedMessages {
         return nextOffset;
     }
 
-    /** Whether an unsettled message of a bridge is neither dispatched nor deferred. */
+    /** Whether an unsettled message is neither dispatched nor deferred. */
     boolean isAvailable(long offset) {
         return !byOffset.containsKey(offset) && !deferred.contains(offset);
     }

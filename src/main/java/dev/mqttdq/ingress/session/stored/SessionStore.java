@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The stored record of this instance's sessions at source brokers, with one {@link SessionEntry} for each. Without it,
  * a session would keep collecting messages for a bridge or filter that was removed while the service was stopped, and
- * renaming a bridge or remote would abandon the session's backlog. Thread-safe.
+ * renaming a bridge or remote would abandon the session's backlog. A session's <i>key</i> is its client ID, followed by
+ * the bridge's name if several bridges share that ID. Thread-safe.
  */
 public final class SessionStore {
 
@@ -52,7 +53,7 @@ public final class SessionStore {
     /** The protocol version of each session whose last connection did not use MQTT 5. */
     private final StoredProperties legacyProtocols;
 
-    /** The session that owns the only connection of a remote that allows just one, by the remote's key and server. */
+    /** The session that owns the only connection of a remote that allows just one, by the remote's name and server. */
     private final StoredProperties exclusive;
 
     /** The servers of each session that has used a fallback server, the last one first, separated by spaces. */
@@ -163,8 +164,8 @@ public final class SessionStore {
     }
 
     /**
-     * Marks the sessions of a former node name, so that they are not drained or ended while they may be another site's.
-     * Call it before any session is used.
+     * Marks the sessions of a former node name, so that they are not drained or ended while they may be another site's,
+     * as after the data directory was cloned. Call it before any session is used.
      */
     public synchronized void followNodeName(ActiveConfiguration configurations) {
         owners.follow(configurations, entries.names());
@@ -228,8 +229,9 @@ public final class SessionStore {
     }
 
     /**
-     * Records whether the source of this session allows only one connection. After a restart, a publisher's connection
-     * could otherwise discard the session before the limit is noticed again.
+     * Records whether the source of this session allows only one connection. After a restart, this service could
+     * otherwise connect there to publish, with a clean start, and discard the session before the limit is noticed
+     * again.
      */
     public synchronized void recordConnectionLimit(LocalSubscription subscription, boolean limited) {
         BrokerSettings source = subscription.source();

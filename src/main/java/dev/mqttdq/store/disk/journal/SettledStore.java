@@ -38,12 +38,14 @@ public final class SettledStore {
     private static final int VERSION = 3;
     private static final long MAGIC = 0x6d716471656e6400L + VERSION;
 
-    /** Disk formats 3 and 4 have complete states without padding. */
+    /**
+     * Version 2 of this file has complete states without padding. It belongs to formats 3 and 4 of the data directory.
+     */
     private static final long MAGIC_2 = 0x6d716471656e6402L;
 
     /**
-     * Disk format 2 has the layout of format 3 with this magic number. Disk format 1 has it too, with a single state
-     * and no length field.
+     * Version 1 of this file. In format 2 of the data directory, it has the layout of version 2. In format 1, it has a
+     * single state and no length field.
      */
     private static final long MAGIC_1 = 0x6d716471656e6401L;
 

@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * The segments of a partition in order. It appends to the last, reads from all, and deletes those whose messages are
  * all <em>settled</em>, which means delivered or dropped.
  *
- * <p>A small batch goes to the {@link PartitionJournal}, and stays in memory until later batches make a commit
- * worthwhile. A segment file therefore gets each block once. The <em>tail</em> is the active segment, a <em>sealed</em>
- * one accepts no more appends, and a <em>consumed</em> one is fully settled. Confined to the partition's thread.
+ * <p>A small batch goes to the {@link PartitionJournal}, and stays in memory until later batches make a
+ * <em>commit</em>, a write to the segment file, worthwhile. A segment file therefore gets each block once. The
+ * <em>tail</em> is the active segment, a <em>sealed</em> one accepts no more appends, and a <em>consumed</em> one is
+ * fully settled. Confined to the partition's thread.
  */
 public final class Segments {
 
@@ -173,7 +174,10 @@ public final class Segments {
         return settled.next(offset);
     }
 
-    /** See {@link PartitionLog#countOverflow}. A message's share of the disk differs from segment to segment. */
+    /**
+     * Estimates how many of the oldest messages must be dropped to meet this limit. The disk space per message differs
+     * from segment to segment.
+     */
     public long countOverflow(long maxTotalBytes) {
         long excess = totals.diskShare() - maxTotalBytes;
         long messages = 0;
@@ -184,7 +188,7 @@ public final class Segments {
         return messages;
     }
 
-    /** The share of the oldest segment that has unsettled messages; 0 if there is none. */
+    /** The disk bytes of the unsettled messages in the oldest segment that has any; 0 if there is none. */
     public long oldestShare() {
         return segments.values().stream()
                 .mapToLong(segment -> segment.unsettled().diskShare())
@@ -246,7 +250,8 @@ public final class Segments {
 
     /**
      * Removes a gap or an undecodable record from the totals, before it is marked as settled. It reads only the block
-     * that revealed the loss, because a failure in another one would not lead to a repair.
+     * that revealed the loss, because damage is repaired only when a normal read meets it, so a second damaged block
+     * would make this call fail.
      */
     public void lose(long from, long to) {
         Map.Entry<Long, Segment> entry = segments.floorEntry(from);

@@ -11,9 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when this instance <i>yields</i>: it leaves the consumer group, so that the other instances get its slots.
- * That is needed because Kafka keeps a member for as long as it reaches the group coordinator, even if it cannot work.
- * The last member never yields. Confined to one thread, except for {@link #reason}.
+ * Decides when this instance <i>yields</i>: it leaves the consumer group, so that the other instances get its
+ * <i>slots</i>. A slot is a Kafka partition whose assignee runs a part of the bridges and queues, after it has
+ * <i>claimed</i> the slot by fencing the former owner. That is needed because Kafka keeps a member for as long as it
+ * reaches the group coordinator, even if it cannot work. The last member never yields. Confined to one thread, except
+ * for {@link #reason}.
  */
 public final class YieldPolicy {
     private static final Logger log = LoggerFactory.getLogger(YieldPolicy.class);
@@ -61,7 +63,8 @@ public final class YieldPolicy {
     /**
      * Yields, or returns to the group, if the situation calls for it.
      *
-     * @param stalled whether this instance has slots, but cannot commit to one or gets no heartbeats
+     * @param stalled whether this instance has slots, but cannot commit a transaction to one, or does not read back the
+     *     heartbeat records
      */
     public void evaluate(boolean stalled, FailedClaims claims) {
         if (reason != null) {
