@@ -51,6 +51,8 @@ class ActuatorTest {
     void showsMeters() throws Exception {
         assertThat(get("metrics").body()).contains("mqtt_dq_api_refused_logins");
         assertThat(get("metrics/mqtt_dq_api_refused_logins").body()).contains("measurements");
+        assertThat(get("metrics").body()).contains("emqx_bridge_mqtt_dq_uptime_seconds");
+        assertThat(get("metrics/emqx_bridge_mqtt_dq_uptime_seconds").body()).contains("\"statistic\":\"VALUE\"");
     }
 
     private HttpResponse<String> get(String path) throws Exception {

@@ -6,7 +6,7 @@ import static dev.mqttdq.bridge.BridgeSnapshotBuilder.connectorRow;
 import static dev.mqttdq.bridge.BridgeSnapshotBuilder.healthy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.api.metrics.SeriesMeters;
+import dev.mqttdq.api.metrics.SeriesCollector;
 import dev.mqttdq.egress.ConnectorSnapshot.Status;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.store.DropReason;
@@ -35,7 +35,7 @@ class PrometheusEndpointTest {
     private FakeConfiguration configuration;
 
     @Autowired
-    private SeriesMeters meters;
+    private SeriesCollector meters;
 
     @LocalServerPort
     private int port;

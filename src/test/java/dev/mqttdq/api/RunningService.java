@@ -1,7 +1,7 @@
 package dev.mqttdq.api;
 
 import dev.mqttdq.MqttDqApplication;
-import dev.mqttdq.api.metrics.SeriesMeters;
+import dev.mqttdq.api.metrics.SeriesCollector;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.springframework.boot.SpringApplication;
@@ -53,7 +53,7 @@ final class RunningService implements AutoCloseable {
     }
 
     void refreshMeters() {
-        context.getBean(SeriesMeters.class).refresh();
+        context.getBean(SeriesCollector.class).refresh();
     }
 
     private int port(String property) {

@@ -3,7 +3,7 @@ package dev.mqttdq.api.actuator;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.metrics.Series;
-import dev.mqttdq.api.metrics.SeriesMeters;
+import dev.mqttdq.api.metrics.SeriesCollector;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BufferSnapshot.Status;
@@ -17,18 +17,18 @@ import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.response.queue.QueueStats;
 import dev.mqttdq.version.BuildInfo;
+import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
@@ -228,23 +228,6 @@ public class ActuatorConfiguration {
                 .register(registry);
     }
 
-    @Bean
-    static PrometheusRegistry prometheusRegistry(ObjectProvider<SeriesMeters> meters) {
-        return new PrometheusRegistry() {
-            @Override
-            public MetricSnapshots scrape() {
-                meters.ifAvailable(SeriesMeters::refreshIfStale);
-                return super.scrape();
-            }
-
-            @Override
-            public MetricSnapshots scrape(Predicate<String> includedNames) {
-                meters.ifAvailable(SeriesMeters::refreshIfStale);
-                return super.scrape(includedNames);
-            }
-        };
-    }
-
     /**
      * Spring Integration's own timers would add a series for each partition and each rebuild. A meter filter would hide
      * them, but each message would still look them up.
@@ -254,30 +237,36 @@ public class ActuatorConfiguration {
         return beans -> beans.removeBeanDefinition(MicrometerMetricsCaptor.MICROMETER_CAPTOR_NAME);
     }
 
-    /** Serves {@code /actuator/metrics}, which reads the meters without a scrape. */
+    /** Serves {@code /actuator/metrics}, which knows only meters. */
     @Bean
-    static MetricsEndpoint metricsEndpoint(MeterRegistry registry, SeriesMeters meters) {
+    static MetricsEndpoint metricsEndpoint(MeterRegistry registry, SeriesCollector series) {
         return new MetricsEndpoint(registry) {
             @Override
             @ReadOperation
             public MetricNamesDescriptor listNames() {
-                meters.refreshIfStale();
-                return super.listNames();
+                return withSeries("").listNames();
             }
 
             @Override
             @ReadOperation
             public @Nullable MetricDescriptor metric(@Selector String requiredMetricName, @Nullable List<String> tag) {
-                meters.refreshIfStale();
-                return super.metric(requiredMetricName, tag);
+                return withSeries(requiredMetricName).metric(requiredMetricName, tag);
+            }
+
+            private MetricsEndpoint withSeries(String prefix) {
+                return new MetricsEndpoint(
+                        new CompositeMeterRegistry(Clock.SYSTEM, List.of(registry, series.meters(prefix))));
             }
         };
     }
 
     @Bean
-    static SeriesMeters seriesMeters(
-            MeterRegistry registry, LocalNode node, ConfigurationStates states, MessageQueues queues) {
-        return new SeriesMeters(
-                registry, () -> Series.lines(new Series.Now(node.current(), states.current(), queues.queues()), ""));
+    static SeriesCollector seriesCollector(
+            PrometheusRegistry registry, LocalNode node, ConfigurationStates states, MessageQueues queues) {
+        SeriesCollector collector = new SeriesCollector(
+                () -> Series.lines(new Series.Now(node.current(), states.current(), queues.queues()), ""),
+                System::nanoTime);
+        registry.register(collector);
+        return collector;
     }
 }

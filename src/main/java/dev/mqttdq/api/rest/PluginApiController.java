@@ -3,7 +3,7 @@ package dev.mqttdq.api.rest;
 import dev.mqttdq.api.ConfigurationStates;
 import dev.mqttdq.api.PluginApi;
 import dev.mqttdq.api.metrics.Series;
-import dev.mqttdq.api.metrics.SeriesMeters;
+import dev.mqttdq.api.metrics.SeriesCollector;
 import dev.mqttdq.bridge.UnknownBridgeException;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
@@ -178,7 +178,7 @@ class PluginApiController {
         Series.Now now = new Series.Now(views.current(), configurations.current(), List.of());
         return ResponseEntity.ok()
                 .header(HttpHeaders.CONTENT_TYPE, "text/plain; version=0.0.4")
-                .body(SeriesMeters.text(Series.lines(now, Series.OF_PLUGIN)).getBytes(StandardCharsets.UTF_8));
+                .body(SeriesCollector.text(Series.lines(now, Series.OF_PLUGIN)).getBytes(StandardCharsets.UTF_8));
     }
 
     /** The bridges of this node only. */

@@ -5,31 +5,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mqttdq.api.metrics.Series.Line;
 import io.micrometer.core.instrument.MockClock;
 import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.simple.SimpleConfig;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class SeriesMetersTest {
+class SeriesCollectorTest {
 
     @Test
     void takesAtMostOneSnapshotASecond() {
         MockClock clock = new MockClock();
         AtomicInteger snapshots = new AtomicInteger();
-        SeriesMeters meters = new SeriesMeters(new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock), () -> {
-            snapshots.incrementAndGet();
-            return Map.of();
-        });
+        SeriesCollector meters = new SeriesCollector(
+                () -> {
+                    snapshots.incrementAndGet();
+                    return Map.of();
+                },
+                clock::monotonicTime);
 
-        meters.refreshIfStale();
+        meters.collect();
         clock.add(Duration.ofMillis(999));
-        meters.refreshIfStale();
+        meters.collect();
         assertThat(snapshots).hasValue(1);
 
         clock.add(Duration.ofMillis(1));
-        meters.refreshIfStale();
+        meters.collect();
         assertThat(snapshots).hasValue(2);
     }
 
@@ -37,14 +37,14 @@ class SeriesMetersTest {
     void escapesLabelValues() {
         Series<?> enqueue = Series.ALL.get(1);
 
-        assertThat(SeriesMeters.text(Map.of(new Line(enqueue, Tags.of("bridge", "a\"b\\c\nd")), 1.0)))
+        assertThat(SeriesCollector.text(Map.of(new Line(enqueue, Tags.of("bridge", "a\"b\\c\nd")), 1.0)))
                 .contains("emqx_bridge_mqtt_dq_bridge_enqueue_total{bridge=\"a\\\"b\\\\c\\nd\"} 1.0\n");
     }
 
     @Test
     void namesEverySeriesAsTheCatalogueDoes() {
         for (Series<?> series : Series.ALL) {
-            String text = SeriesMeters.text(Map.of(new Line(series, Tags.empty()), 1.0));
+            String text = SeriesCollector.text(Map.of(new Line(series, Tags.empty()), 1.0));
 
             assertThat(text.lines())
                     .containsExactly(
