@@ -608,7 +608,7 @@ tests:
           - exp_labels: {severity: warning, instance: b}
             exp_annotations:
               summary: Instance b has the queue of a removed bridge
-              description: Run the status command to count its messages. To deliver them, restore the bridge or name it in renamed_from.
+              description: Run the status command to count its messages. To deliver them, name it in the renamed_from of a bridge.
               runbook: docs/reference/alerts.md#mqttdqorphanedqueue
 
   - name: a canary alerts after failing for 15 minutes, and not if it is only unverified

@@ -474,7 +474,7 @@ groups:
           severity: warning
         annotations:
           summary: Instance {{ $labels.instance }} has the queue of a removed bridge
-          description: Run the status command to count its messages. To deliver them, restore the bridge or name it in renamed_from.
+          description: Run the status command to count its messages. To deliver them, name it in the renamed_from of a bridge.
           runbook: docs/reference/alerts.md#mqttdqorphanedqueue
 
       - alert: MqttDqEngineUnavailable

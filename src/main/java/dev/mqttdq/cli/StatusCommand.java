@@ -93,13 +93,11 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
             terminal.table(
                     List.of("ORPHANED-QUEUE", "MESSAGES", "NOTE"),
                     orphans.valueStream()
-                            .map(
-                                    orphan -> List.of(
-                                            orphan.path("bridge").asString(),
-                                            orphan.path("messages").asString("-"),
-                                            orphan.path("problem")
-                                                    .asString(
-                                                            "To deliver them, restore the bridge or name it in renamed_from"))));
+                            .map(orphan -> List.of(
+                                    orphan.path("bridge").asString(),
+                                    orphan.path("messages").asString("-"),
+                                    orphan.path("problem")
+                                            .asString("To deliver them, name it in the renamed_from of a bridge"))));
         }
     }
 
@@ -180,17 +178,17 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
     }
 
     /**
-     * The notes that the table's REASON column does not show: the advice for messages that the source broker has
-     * dropped and, for a bridge with the status {@code ok}, which has no reason, also its advice and warnings.
+     * The notes that the table's REASON column does not show: the warnings, the advice for messages that the source
+     * broker has dropped, and the advice for a bridge with the status {@code ok}, which has no reason.
      */
     private static Stream<String> notes(BridgeSummary bridge) {
+        String reason = Objects.toString(bridge.statusReason(), "");
+        Stream<String> advice = Stream.ofNullable(bridge.status().equals("ok") ? bridge.advice() : null);
+        Stream<String> warnings =
+                bridge.warnings().stream().map(BridgeSummary.Warning::message).filter(text -> !reason.contains(text));
         Stream<String> remedies =
                 bridge.warnings().stream().filter(BridgeSummary.Warning::lost).map(BridgeSummary.Warning::advice);
-        if (!bridge.status().equals("ok")) {
-            return remedies;
-        }
-        Stream<String> warnings = bridge.warnings().stream().map(BridgeSummary.Warning::message);
-        return Stream.concat(Stream.ofNullable(bridge.advice()), Stream.concat(warnings, remedies));
+        return Stream.concat(advice, Stream.concat(warnings, remedies));
     }
 
     private static List<String> row(BridgeSummary bridge) {

@@ -70,6 +70,11 @@ class PauseIT {
 
                 assertThat(shore.awaitDistinct(25).firstArrivals("camera/bow")).hasSize(20);
                 assertThat(worker.nextPublish().variableHeader().topicName()).isEqualTo("jobs/a");
+
+                Commands.run(service, "pause", "camera");
+                remote.stop();
+                await().untilAsserted(() -> assertThat(Commands.run(service, "status"))
+                        .contains("disconnected", "Note on camera: Paused by "));
             }
         }
     }
