@@ -94,7 +94,7 @@ import org.springframework.boot.context.properties.bind.Name;
  *     property {@code mqtt-dq-site}, and messages that already carry it are skipped. Requires MQTT 5 end to end; see
  *     {@code require_site_tags}.
  * @param arrivalProperty Whether forwarded messages carry their original arrival time in the user property
- *     {@code mqtt-dq-arrived-at}. Requires {@code proto_ver = v5} or {@code batch.topic}.
+ * {@code mqtt-dq-arrived-at}. Requires MQTT 5, which is the default, or {@code batch.topic}.
  * @param arrivalField Name of a top-level JSON field that receives each message's arrival time. Unset leaves payloads
  *     unchanged. Applied when a message is sent.
  * @param arrivalFormat Format of {@code arrival_field}: UTC text with milliseconds, or milliseconds or seconds since

@@ -332,7 +332,6 @@ public final class ConfigurationRules {
             if (loop.certain()) {
                 findings.refuse(
                         path,
-                        configuration.shown(path, first.remoteTopic().value()),
                         "must not create a loop: messages matching " + loop.topics() + " would circulate through '"
                                 + names + "'; " + advice);
             } else {
