@@ -41,8 +41,8 @@ public interface PublishingConnection extends MqttConnection {
     void listen(String topic, Consumer<byte[]> replies, Consumer<Suback> result);
 
     /**
-     * Sends a request whose response confirms the QoS 0 messages written so far. It is for a caller that cannot
-     * continue without their results.
+     * Sends a request whose response confirms the QoS 0 messages written so far. It is for a caller whose exchanges get
+     * their results only with that confirmation, and who cannot continue without them.
      */
     void confirmQos0();
 
@@ -58,7 +58,7 @@ public interface PublishingConnection extends MqttConnection {
      */
     boolean isTransferring();
 
-    /** Whether messages wait for the rate limit of the broker's profile. */
+    /** Whether messages wait for the known rate limit of the broker's provider, such as AWS IoT Core. */
     boolean isRateLimited();
 
     /** The MQTT bytes written for this publisher. Call it on the I/O thread that created the connection. */

@@ -76,7 +76,8 @@ public interface SubscribingConnection extends MqttConnection {
     }
 
     /**
-     * The other bridges that keep this subscriber from receiving messages on a shared session; empty if there are none.
+     * The other bridges that have stalled the shared session, because they are not running or cannot store their
+     * messages; empty if there are none.
      */
     default List<String> blockedBy() {
         return List.of();

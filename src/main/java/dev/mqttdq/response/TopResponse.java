@@ -7,7 +7,7 @@ import tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import tools.jackson.databind.annotation.JsonNaming;
 
 /**
- * The heaviest topics of a bridge.
+ * The topics of a bridge with the most traffic.
  *
  * @param continuous Whether `traffic.count_topics` is set
  */

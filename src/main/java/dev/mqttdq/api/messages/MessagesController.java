@@ -251,8 +251,8 @@ abstract class MessagesController {
     void requireAcceptsOldMessages(String name) {}
 
     /**
-     * Rejects the request if the bridge has a {@code deadline}. Such a bridge would dead-letter each message that does
-     * not come straight from its source.
+     * Rejects the request if the bridge has a {@code deadline}. That is a maximum age, which can be proven only for a
+     * message that comes straight from the source, so the bridge would dead-letter all others.
      */
     static void refuseWithDeadline(Configuration configuration, String name) {
         BridgeSettings bridge = configuration.bridges().get(name);
@@ -473,7 +473,7 @@ abstract class MessagesController {
         DropReason reason = exported ? DropReason.EXPORTED : DropReason.DELETED;
         Deletion deletion = new Deletion(messages, id, id == null ? select(name, query, request) : null, maxScanned);
         // Delete the waiting messages first. Deleting a message in flight dispatches the next message of its group,
-        // which would otherwise reach a consumer.
+        // such as the next command for a device, which would otherwise reach a consumer.
         Progress waiting = deletion.pass(
                 found -> messages.delete(found.stream().map(Found::place).toList(), reason));
         long cancelled =

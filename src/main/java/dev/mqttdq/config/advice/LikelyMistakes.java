@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 public final class LikelyMistakes {
 
     private static final Set<Integer> TLS_PORTS = Set.of(443, 8883);
-    /** Text that ends with a separator, as in {@code site-${topic}}, is meant to join a level. */
+    /**
+     * Finds a probably forgotten slash, as in {@code site${topic}}. Text that ends with a separator, as in {@code
+     * site-${topic}}, is deliberate.
+     */
     private static final Pattern JOINED_TO_TOPIC = Pattern.compile("[\\p{L}\\p{N}]\\$\\{topic(\\.\\d+\\.\\.)?}");
 
     private LikelyMistakes() {}

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects an overdue acknowledgement. Brokers respond in order, so the timeout applies only to the oldest message, and
- * does not run while that is still being transferred. Belongs to the connector's loop.
+ * does not run while that is still being transferred. Only the thread that publishes on the connection may use it.
  */
 public final class AckTimeout {
 
@@ -54,7 +54,7 @@ public final class AckTimeout {
         }
     }
 
-    /** See {@link ConnectionOptions#minBytesPerSecond}. */
+    /** The slowest link that the next connection must allow for; see {@link ConnectionOptions#minBytesPerSecond}. */
     public int minBytesPerSecond() {
         return minBytesPerSecond;
     }

@@ -71,7 +71,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     /** The requests on the current connection; null while disconnected. */
     private @Nullable ConnectionScope scope;
 
-    /** Establishes the age of the messages; null before the start, and if the bridge has no deadline. */
+    /**
+     * Establishes the age of the messages; null before the start, and if the bridge has no {@code deadline}, the age
+     * beyond which it delivers no message.
+     */
     private @Nullable SourceDeadline deadline;
 
     /**
@@ -124,7 +127,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     /**
      * Delays each CONNECT until the removal of the stored grants is durable, because that CONNECT could create an empty
-     * session (see {@link Grants}).
+     * session. After a crash, the {@link Grants} would then list filters as subscribed that are not.
      */
     private record ConnectGuard(Lease lease, Grants grants) implements Lease {
 
@@ -147,8 +150,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         // With a deadline, discard the session unless the age of its messages is known. It is unknown for a session at
         // another server.
         cleanStart = deadline != null && (!persistent || !sameServer || deadline.needsCleanStart());
-        // Wait patiently for a resumed session only at the current server. One that a failover has left must not hold
-        // the session up for long.
+        // Allow extra time for the CONNACK of a resumed session only at the current server. A server that a failover
+        // has left must not delay the bridge for long.
         boolean isCurrent = settings.server().equals(context.runtime().network().currentServer(settings.broker()));
         boolean expected =
                 persistent && !cleanStart && isCurrent && context.store().exists(subscription);
@@ -164,8 +167,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private Duration sessionExpiry() {
         BrokerSettings source = subscription.source();
         if (deadline != null && source.profile() != null && source.profile().pacesSessions()) {
-            // Never resume a session at such a provider. It answers pings while it slowly replays the backlog, so a
-            // ping would prove nothing about the age of those messages.
+            // Never resume a session at a provider that replays its backlog slowly. The response to a ping normally
+            // proves that all older messages have arrived, but such a provider answers during the replay.
             return Duration.ZERO;
         }
         return phase.isDrained() && !context.store().hasOtherMembers(subscription.clientId(), source.server())
@@ -297,7 +300,10 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         }
     }
 
-    /** Like {@link #leave}, but receives the backlog before it unsubscribes. */
+    /**
+     * Like {@link #leave}, but receives the backlog before it unsubscribes, because some brokers discard it on
+     * UNSUBSCRIBE.
+     */
     void retire() {
         drain.catchUpFirst();
         leave();
@@ -575,8 +581,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         if (scope != null && context.primary()) {
             context.dropWatch().check(intake.arrivals());
         }
-        // Estimate the backlog amid live traffic only if the broker has no drop counter. With continuing traffic, an
-        // overflow would just have changed that counter.
+        // Estimate the backlog amid live traffic only if the broker does not report its dropped messages. Otherwise
+        // that counter shows an overflow, and no estimate is needed.
         int limit = backlog.sample(
                 intake.arrivals(), loop.nanoTime(), !context.dropWatch().isObservable());
         if (limit > 0 && !context.dropWatch().hasCounter() && !context.monitor().readsBrokerQueues(subscription)) {

@@ -9,7 +9,8 @@ import java.util.function.Function;
 
 /**
  * Small documents by key: sessions, queue definitions, history. A key is a name, optionally after a group and a slash.
- * Methods may block and throw {@code StorageException}. Thread-safe, with one writer for each key.
+ * Methods may block and throw {@code StorageException}. Thread-safe, but each key may have only one writer, unless all
+ * use {@link #update}.
  */
 public interface Catalog {
 

@@ -93,8 +93,8 @@ public record LocalSubscription(
     }
 
     /**
-     * Adapts the subscription for one of several bridges with an exact client ID, each of which needs its own session
-     * key.
+     * Adapts the subscription for one of several bridges that have the same fixed {@code clientid}. They share the
+     * session at the broker, but each needs its own entry in the store.
      */
     public LocalSubscription sharingClientId(SessionStore sessions) {
         if (sessions.clientIds(bridge, source.server()).contains(targetClientId)) {
@@ -120,8 +120,8 @@ public record LocalSubscription(
 
     /**
      * Whether a stored client ID has the configured prefix. If it ends with the bridge's name, the whole part before
-     * that must match, which also recognizes a shortened prefix. After a rename, only the start of the ID can be
-     * compared.
+     * that must match, so that a change of the prefix from "abc-" to "ab" is noticed too. After a rename, only the
+     * start of the ID can be compared.
      */
     private static boolean hasCurrentPrefix(String clientId, String bridge, BrokerSettings source) {
         String suffix = prefix(source).substring(source.clientidPrefix().length()) + bridge;
@@ -154,7 +154,10 @@ public record LocalSubscription(
                 : settings.with(settings.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, false));
     }
 
-    /** Falls back to an existing session whose client ID contains this part, if this client ID has none. */
+    /**
+     * If no session is stored for this client ID, takes one whose client ID contains this part. A queue's ID thus finds
+     * the session from before a rename.
+     */
     public LocalSubscription orKnownBy(String part, SessionStore sessions) {
         return sessions.knownBy(part, clientId, source.server())
                 .map(known -> new LocalSubscription(bridge, source, wanted, known, shareGroup))
@@ -175,8 +178,8 @@ public record LocalSubscription(
     }
 
     /**
-     * A filter as it appears in SUBSCRIBE, with the {@code $share/} prefix in a cluster. A queue at the broker gets
-     * none, because its consumers share it anyway.
+     * A filter as it appears in SUBSCRIBE, with the {@code $share/} prefix in a cluster. A filter for one of the
+     * broker's own queues ({@code $queue/}) gets none, because its consumers share it anyway.
      */
     public String onWire(TopicFilter one) {
         return shareGroup == null || TopicFilter.isBrokerQueue(one.value())

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives one queue exclusive use of a directory. A file lock excludes other processes, and a set of directories excludes
  * other queues of this process. The set is checked first, because closing a second channel to a file releases the
- * process's lock on it. It is unreliable on network file systems without locks.
+ * process's lock on it. The file lock is unreliable on network file systems without locks.
  */
 public final class DirectoryLock implements AutoCloseable {
 

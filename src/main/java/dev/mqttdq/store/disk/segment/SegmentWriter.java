@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies records to a new segment, with the same offsets and new positions. The file is created with the first commit.
- * Not thread-safe.
+ * Copies records to a new segment, with the same offsets (sequence numbers) at new byte positions. The file is created
+ * with the first commit. Not thread-safe.
  */
 public final class SegmentWriter implements AutoCloseable {
 

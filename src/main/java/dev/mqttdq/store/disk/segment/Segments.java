@@ -5,7 +5,6 @@ import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.disk.file.PartitionDirectory;
 import dev.mqttdq.store.disk.journal.PartitionJournal;
 import dev.mqttdq.store.disk.segment.CompactionPlan.Fill;
-import dev.mqttdq.store.engine.PartitionLog;
 import dev.mqttdq.store.engine.SettledOffsets;
 import dev.mqttdq.store.engine.Totals;
 import dev.mqttdq.store.record.Block;

@@ -15,8 +15,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the unsettled messages of a log are in Kafka. A checkpoint stores it, so a takeover does not read the backlog.
- * Owned by the partition's thread.
+ * Where the <i>unsettled</i> messages of a log, those not yet delivered or dropped, are in Kafka. An <i>entry</i> is
+ * one write to Kafka, and an {@link Extent} is a run of entries that is indexed as one unit. A checkpoint stores the
+ * index, so an instance that takes over need not read the backlog. Owned by the partition's thread.
  */
 final class LogIndex {
     private static final long SLACK_BYTES = 4 << 20;
@@ -221,8 +222,8 @@ final class LogIndex {
     }
 
     /**
-     * Sets the scheme by which tags are derived. If it has changed, all stored tags are discarded, and are written
-     * again later.
+     * Sets the scheme by which <i>tags</i> are derived: small stored summaries of messages, which save reading them. If
+     * it has changed, all stored tags are discarded, and are written again later.
      */
     void useTagScheme(String scheme) {
         long hash =
