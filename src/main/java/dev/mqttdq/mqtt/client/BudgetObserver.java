@@ -22,7 +22,7 @@ final class BudgetObserver implements ConnectionObserver {
     /** Whether the connection has started, because it can be closed without that. */
     private boolean open;
 
-    /** Whether a CONNECT may be in transit that the budget has not counted. */
+    /** Whether a CONNECT may be in transit that the budget has reserved, but not counted. */
     private boolean uncharged;
 
     BudgetObserver(
@@ -50,7 +50,8 @@ final class BudgetObserver implements ConnectionObserver {
         if (reopening) {
             budget.count(now);
         }
-        Duration wait = budget.untilAllowed(broker, now);
+        release();
+        Duration wait = budget.reserve(broker, now);
         uncharged = wait.isZero();
         return wait;
     }
@@ -70,7 +71,9 @@ final class BudgetObserver implements ConnectionObserver {
         if (reason.refusesCredentials()) {
             budget.loginRefused();
         }
-        uncharged &= !reason.isNotListening();
+        if (reason.isNotListening()) {
+            release();
+        }
         charge(false);
     }
 
@@ -90,8 +93,15 @@ final class BudgetObserver implements ConnectionObserver {
 
     private void charge(boolean accepted) {
         if (uncharged) {
-            uncharged = false;
             budget.charge(broker, accepted, nanoTime.getAsLong());
+            release();
+        }
+    }
+
+    private void release() {
+        if (uncharged) {
+            uncharged = false;
+            budget.release();
         }
     }
 }

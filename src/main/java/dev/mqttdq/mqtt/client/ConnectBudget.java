@@ -58,6 +58,7 @@ final class ConnectBudget {
      */
     private static final int KEPT_FOR_SEARCH = 4;
 
+    private static final Duration RESERVED_POLL = Duration.ofSeconds(1);
     private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
     private static final long UNUSED_NANOS = Duration.ofHours(1).toNanos();
 
@@ -73,6 +74,10 @@ final class ConnectBudget {
     private double tokens = CAPACITY;
     private long refilledAtNanos;
     private int openSockets;
+
+    /** The CONNECTs in transit. There can be several, because a failover tests two servers with one client ID. */
+    private int reserved;
+
     private boolean everLost;
     private boolean subscribes;
 
@@ -191,6 +196,8 @@ final class ConnectBudget {
         if (connects.size() >= limit) {
             allowedAt =
                     connects.stream().skip(connects.size() - limit).findFirst().orElseThrow() + MINUTE_NANOS;
+        } else if (connects.size() + reserved >= limit) {
+            return RESERVED_POLL;
         } else if (subscribes && !connects.isEmpty()) {
             allowedAt = connects.getLast() + spacingNanos(limit);
         }
@@ -213,6 +220,19 @@ final class ConnectBudget {
             used--;
         }
         return spacing;
+    }
+
+    /** Like {@link #untilAllowed}. If there is no wait, it holds a place for one CONNECT until {@link #release}. */
+    synchronized Duration reserve(BrokerSettings broker, long now) {
+        Duration wait = untilAllowed(broker, now);
+        if (wait.isZero()) {
+            reserved++;
+        }
+        return wait;
+    }
+
+    synchronized void release() {
+        reserved--;
     }
 
     /** The wait before any CONNECT may be sent. */

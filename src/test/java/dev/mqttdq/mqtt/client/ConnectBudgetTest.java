@@ -47,6 +47,18 @@ class ConnectBudgetTest {
         return Duration.ofNanos(now - start);
     }
 
+    @Test
+    void aConnectInTransitCountsTowardTheLimit() {
+        broker = remote("max_connects_per_minute = 2");
+        connect(true, State.INTERRUPTED);
+
+        assertThat(budget.reserve(broker, now)).isZero();
+        assertThat(budget.reserve(broker, now)).isPositive();
+
+        budget.release();
+        assertThat(budget.reserve(broker, now)).isZero();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "'', true, INTERRUPTED, IDLE, 0",
