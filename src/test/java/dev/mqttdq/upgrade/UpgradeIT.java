@@ -101,6 +101,15 @@ class UpgradeIT {
                 Mosquitto remote = Mosquitto.started();
                 Subscriber cloud = Subscriber.to(remote, "#");
                 Publisher publisher = Publisher.to(local)) {
+            // A disk cluster refuses new queues, but still runs one whose data an instance holds.
+            try (ServiceProcess alone = builders.get(0)
+                    .release(Releases.LATEST)
+                    .config(clusterConfig(local, remote, listeners.get(0)) + JOBS)
+                    .start()
+                    .awaitReady()) {
+                alone.queues().awaitConnected("jobs");
+                alone.terminate();
+            }
             for (ServiceProcess.Builder builder : builders) {
                 nodes.add(builder.release(Releases.LATEST)
                         .property("mqtt-dq.cluster.enabled", "true")
