@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,10 @@ final class ConnectBudget {
 
     private double tokens = CAPACITY;
     private long refilledAtNanos;
+
+    /** The settings of the last request for a token. A deadline shortens their refill, also during the attempt. */
+    private @Nullable BrokerSettings requestedWith;
+
     private int openSockets;
 
     /** The CONNECTs in transit. There can be several, because a failover tests two servers with one client ID. */
@@ -125,7 +130,7 @@ final class ConnectBudget {
     /** Counts an attempt that has reached the broker, or may have, and takes a token unless the reconnect is free. */
     synchronized void charge(BrokerSettings broker, boolean accepted, long now) {
         count(now);
-        refill(broker, now);
+        refill(Objects.requireNonNullElse(requestedWith, broker), now);
         if (!isFree()) {
             tokens = Math.max(-MAX_DEBT, tokens - 1);
         }
@@ -178,6 +183,7 @@ final class ConnectBudget {
 
     /** The wait for a token; zero if there is one, or if the reconnect is free. */
     synchronized Duration untilToken(BrokerSettings broker, long now) {
+        requestedWith = broker;
         refill(broker, now);
         return isFree() || tokens >= 1
                 ? Duration.ZERO

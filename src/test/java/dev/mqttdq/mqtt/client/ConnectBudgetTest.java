@@ -48,6 +48,18 @@ class ConnectBudgetTest {
     }
 
     @Test
+    void anUnansweredAttemptRefillsAtTheRateOfItsRequest() {
+        BrokerSettings withDeadline = broker.withMaxReconnectDelay(Duration.ofSeconds(3));
+        budget.lost();
+
+        for (int attempt = 0; attempt < 20; attempt++) {
+            assertThat(budget.untilToken(withDeadline, now)).isZero();
+            now += 3 * SECOND;
+            budget.charge(broker, false, now);
+        }
+    }
+
+    @Test
     void aConnectInTransitCountsTowardTheLimit() {
         broker = remote("max_connects_per_minute = 2");
         connect(true, State.INTERRUPTED);
