@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * clock. And none is lost on a link that works.
  */
 @Tag("slow")
+@Tag("simulation")
 class DeadlineSeedsTest {
 
     private static final int FAULTS_PER_SEED = 6;
