@@ -262,11 +262,14 @@ public class ActuatorConfiguration {
 
     @Bean
     static SeriesCollector seriesCollector(
-            PrometheusRegistry registry, LocalNode node, ConfigurationStates states, MessageQueues queues) {
+            ObjectProvider<PrometheusRegistry> prometheus,
+            LocalNode node,
+            ConfigurationStates states,
+            MessageQueues queues) {
         SeriesCollector collector = new SeriesCollector(
                 () -> Series.lines(new Series.Now(node.current(), states.current(), queues.queues()), ""),
                 System::nanoTime);
-        registry.register(collector);
+        prometheus.ifAvailable(registry -> registry.register(collector));
         return collector;
     }
 }

@@ -26,9 +26,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Gives the lines of {@link Series} to the Prometheus registry. They are not registered as meters, because a meter takes
- * over 1 KB of heap, and 200 bridges have 18,000 lines. A scrape gets all values from one snapshot that is at most a
- * second old. No snapshot is taken between scrapes, so the metrics cost nothing while nobody reads them.
+ * Gives the lines of {@link Series} to the Prometheus registry. They are not registered as meters, because a meter
+ * takes over 1 KB of heap, and 200 bridges have 18,000 lines. A scrape gets all values from one snapshot that is at
+ * most a second old. No snapshot is taken between scrapes, so the metrics cost nothing while nobody reads them.
  */
 public final class SeriesCollector implements MultiCollector {
 

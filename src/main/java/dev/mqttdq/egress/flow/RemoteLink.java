@@ -165,8 +165,8 @@ final class RemoteLink {
     }
 
     /**
-     * After a message that exceeded the window, a connection lets the backlog of a higher priority go first. Otherwise a
-     * series of pictures would take almost all of a link with a deep buffer. It waits at most as long as that message
+     * After a message that exceeded the window, a connection lets the backlog of a higher priority go first. Otherwise
+     * a series of pictures would take almost all of a link with a deep buffer. It waits at most as long as that message
      * took, so that a stalled connection cannot block it.
      */
     private boolean yields(Member member, long now) {
