@@ -168,7 +168,8 @@ class ReconfigurationIT {
         BridgeStats disabled = service.status().bridge("a");
         assertThat(disabled.status()).isEqualTo("disabled");
         assertThat(disabled.drop()).isZero();
-        assertThat(disabled.dequeue()).isEqualTo(120);
+        assertThat(disabled.enqueue()).isZero();
+        assertThat(disabled.dequeue()).isZero();
         awaitNotedSessions(0);
         publisher.publishEach(20, 1, TOPICS);
         assertThat(publisher.awaitAcknowledged()).isZero();
