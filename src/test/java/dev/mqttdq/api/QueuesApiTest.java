@@ -509,6 +509,21 @@ class QueuesApiTest {
                 assertThat(http.get(PluginApi.BASE + "/audit").body()).contains("POST /queues audited"));
     }
 
+    @Test
+    void theAuditLogOmitsADryRunButNoChangeThatIgnoresTheParameter() throws Exception {
+        create("tried");
+        List<String> paths = List.of("/queue/tried?", "/queue?name=tried&", "/message_queues/queues/tried?");
+        for (String path : paths) {
+            assertThat(put(path + "dry_run=true", "{}").statusCode()).isEqualTo(200);
+        }
+        post("/queue/tried/pause?dry_run=true", "");
+
+        await().untilAsserted(
+                        () -> assertThat(http.get(PluginApi.BASE + "/audit").body())
+                                .contains("POST /queue/tried/pause")
+                                .doesNotContainPattern("PUT [^\"]*tried"));
+    }
+
     private void create(String name) throws Exception {
         assertThat(post("/queues", "{\"name\": \"%s\", \"topic_filter\": \"t\"}".formatted(name))
                         .statusCode())

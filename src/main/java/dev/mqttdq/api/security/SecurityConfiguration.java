@@ -219,7 +219,10 @@ public class SecurityConfiguration {
      */
     private static boolean isTrial(HttpServletRequest request) {
         String path = request.getServletPath();
-        boolean hasDryRun = path.startsWith(PluginApi.BASE + "/config") || path.endsWith(PluginApi.IMPORT);
+        boolean editsQueue = (request.getMethod() + " " + path)
+                .matches("(PUT|PATCH) " + PluginApi.ROOT + "/(queue(/[^/]+)?|message_queues/queues/[^/]+)");
+        boolean hasDryRun =
+                editsQueue || path.startsWith(PluginApi.BASE + "/config") || path.endsWith(PluginApi.IMPORT);
         return hasDryRun && "true".equals(request.getParameter("dry_run"))
                 || path.matches(PluginApi.BASE + "/remotes/[^/]+/test")
                 || path.startsWith(QueueNode.PATH);
