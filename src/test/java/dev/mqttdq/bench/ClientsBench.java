@@ -30,7 +30,15 @@ import org.springframework.util.FileSystemUtils;
  */
 final class ClientsBench {
 
-    private record Load(String name, int bytes, int qos, boolean tls, int messages) {}
+    private record Load(String name, int bytes, int qos, boolean tls, int messages) {
+
+        /** The bridge of mosquitto 2.0.11 exceeds its window in a burst, and the remote drops the excess with QoS 2. */
+        Remote remote() {
+            return new Remote(tls, qos == 2 ? 65_535 : 1_000);
+        }
+    }
+
+    private record Remote(boolean tls, int maxInflight) {}
 
     private static final List<Load> LOADS = List.of(
             new Load("256", 256, 1, false, 50_000),
@@ -99,12 +107,12 @@ final class ClientsBench {
     }
 
     /** The first subject is the peer. */
-    private void startSubjects(boolean tls) throws IOException {
+    private void startSubjects(Remote setup) throws IOException {
         subjects.forEach(Subject::close);
         subjects.clear();
-        subjects.add(new MosquittoBridge(tls));
+        subjects.add(new MosquittoBridge(setup));
         for (Launch launch : launches) {
-            subjects.add(new Service(launch, tls));
+            subjects.add(new Service(launch, setup));
         }
     }
 
@@ -113,8 +121,8 @@ final class ClientsBench {
         System.out.println("|---|---|---:|---:|---:|---:|---:|---:|");
         for (Load full : loads) {
             Load load = new Load(full.name, full.bytes, full.qos, full.tls, Scale.of(full.messages, 100));
-            if (subjects.isEmpty() || subjects.get(0).tls != load.tls) {
-                startSubjects(load.tls);
+            if (subjects.isEmpty() || !subjects.get(0).setup.equals(load.remote())) {
+                startSubjects(load.remote());
             }
             Payloads.write(directory.resolve("payloads"), load.bytes);
             subjects.forEach(subject -> subject.turns.clear());
@@ -157,7 +165,7 @@ final class ClientsBench {
 
     /** It starts new processes, because a heap that has grown under load would flatter the result. */
     private void printSlow() throws Exception {
-        startSubjects(false);
+        startSubjects(SLOW.remote());
         Payloads.write(directory.resolve("payloads"), SLOW.bytes);
         System.out.printf("%n| At %d messages/s | Processor time, µs/message |", SLOW_PER_SECOND);
         System.out.println(" Median delay, ms | 99th percentile, ms |\n|---|---:|---:|---:|");
@@ -186,18 +194,19 @@ final class ClientsBench {
     /** One bridge with its two brokers. Only the bridge's connection to the remote uses TLS. */
     private abstract class Subject {
         final String title;
-        final boolean tls;
+        final Remote setup;
         final List<Rates> turns = new ArrayList<>();
-        final Mosquitto remote = Mosquitto.builder()
-                .maxInflight(1_000)
-                .lines("log_type none", "max_queued_messages 1000000")
-                .tls(certificate)
-                .build();
+        final Mosquitto remote;
         long published;
 
-        Subject(String title, boolean tls) {
+        Subject(String title, Remote setup) {
             this.title = title;
-            this.tls = tls;
+            this.setup = setup;
+            remote = Mosquitto.builder()
+                    .maxInflight(setup.maxInflight)
+                    .lines("log_type none", "max_queued_messages 1000000")
+                    .tls(certificate)
+                    .build();
             remote.start();
         }
 
@@ -210,7 +219,7 @@ final class ClientsBench {
         abstract void setFrozen(boolean frozen);
 
         String remoteAddress() {
-            return "127.0.0.1:" + (tls ? remote.tlsPort() : remote.port());
+            return "127.0.0.1:" + (setup.tls ? remote.tlsPort() : remote.port());
         }
 
         void close() {
@@ -274,13 +283,13 @@ final class ClientsBench {
                 1_000,
                 "connection c",
                 "address " + remoteAddress(),
-                tls ? "bridge_cafile " + authority.certificate() : "",
+                setup.tls ? "bridge_cafile " + authority.certificate() : "",
                 "topic devices/# out 2 \"\" fwd/",
                 "cleansession false",
                 "restart_timeout 1 1");
 
-        MosquittoBridge(boolean tls) {
-            super("mosquitto, in memory", tls);
+        MosquittoBridge(Remote setup) {
+            super("mosquitto, in memory", setup);
         }
 
         @Override
@@ -311,13 +320,13 @@ final class ClientsBench {
         private final Mosquitto local = BridgeBench.broker();
         private final ServiceProcess service;
 
-        Service(Launch launch, boolean tls) throws IOException {
-            super(launch.title, tls);
+        Service(Launch launch, Remote setup) throws IOException {
+            super(launch.title, setup);
             String ssl = "remotes.far.ssl { enable = true, cacertfile = \"" + authority.certificate() + "\" }\n";
             Path data = Files.createTempDirectory(directory, launch.name());
             service = launch.applyTo(ServiceProcess.builder("clients-" + launch, data))
                     .config(BridgeBench.CONFIG.formatted(local.address(), remoteAddress(), "v5")
-                            + (tls ? ssl : "")
+                            + (setup.tls ? ssl : "")
                             + "remotes.far.max_reconnect_delay_s = 1")
                     .start()
                     .awaitReady();
