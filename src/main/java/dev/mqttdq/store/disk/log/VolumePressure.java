@@ -170,27 +170,38 @@ final class VolumePressure {
 
     /**
      * Returns the share of one large log if three quarters of the volume are divided equally. What a smaller log does
-     * not use goes to the larger ones.
+     * not use goes to the larger ones, so the share is raised until no further log falls below it. Every log calls this
+     * each second, which is why it neither sorts nor allocates.
      */
     private long shareBytes(VolumeSpace space) {
         if (space.totalBytes() == 0) {
             return Long.MAX_VALUE;
         }
-        long[] sizes = members.stream()
-                .map(member -> member.usage)
-                .filter(usage -> usage.growth() != Growth.SET_ASIDE)
-                .mapToLong(Usage::bytes)
-                .sorted()
-                .toArray();
-        long left = space.totalBytes() - space.totalBytes() / VolumeSpace.KEPT_FREE_DIVISOR;
-        for (int i = 0; i < sizes.length - 1; i++) {
-            long equalShare = left / (sizes.length - i);
-            if (sizes[i] >= equalShare) {
-                return equalShare;
+        long share = 0;
+        while (true) {
+            long left = space.totalBytes() - space.totalBytes() / VolumeSpace.KEPT_FREE_DIVISOR;
+            long largest = 0;
+            int largeLogs = 0;
+            for (Member member : members) {
+                long bytes = member.usage.bytes();
+                if (member.usage.growth() == Growth.SET_ASIDE) {
+                    continue;
+                }
+                largest = Math.max(largest, bytes);
+                if (bytes < share) {
+                    left -= bytes;
+                } else {
+                    largeLogs++;
+                }
             }
-            left -= sizes[i];
+            if (largeLogs == 0) {
+                return left + largest;
+            }
+            if (left / largeLogs <= share) {
+                return share;
+            }
+            share = left / largeLogs;
         }
-        return left;
     }
 
     /** Whether a backlog will soon depend on the free space to grow. */
