@@ -97,8 +97,9 @@ public final class RunningSources {
     }
 
     private Stream<String> subscribersAt(BrokerSettings broker) {
+        String key = broker.key();
         return configuration.get().bridges().values().stream()
-                .filter(bridge -> bridge.enable() && bridge.source().key().equals(broker.key()))
+                .filter(bridge -> bridge.enable() && bridge.source().key().equals(key))
                 .filter(isLocal)
                 .map(BridgeSettings::name);
     }

@@ -112,7 +112,9 @@ public record ServerAddress(String host, int port, @Nullable String variable) {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof ServerAddress address && address.written().equals(written());
+        return other instanceof ServerAddress address
+                && host.equals(address.host)
+                && (isKnown() ? port == address.port : Objects.equals(variable, address.variable));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.mqttdq.egress.flow;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -182,7 +183,7 @@ final class RemoteLink {
                 && members.stream().anyMatch(other -> other.priority > member.priority && other.wantsWindow);
     }
 
-    /** It runs twice in each round of sending, so it uses no streams or lists unless other connections compete. */
+    /** It runs twice in each round of sending, for up to hundreds of connections, so it uses no streams or lists. */
     private long windowOf(Member member, long now) {
         boolean isIdle = true;
         boolean isContested = false;
@@ -204,9 +205,8 @@ final class RemoteLink {
         if (!isContested) {
             return window - used;
         }
-        List<Member> contenders = new ArrayList<>(members);
-        contenders.removeIf(other -> other != member && !other.wantsWindow);
-        return Math.min((long) ((window - uncontested) * shares(contenders).applyAsDouble(member)), window - used);
+        double share = shares(other -> other == member || other.wantsWindow).applyAsDouble(member);
+        return Math.min((long) ((window - uncontested) * share), window - used);
     }
 
     /**
@@ -232,7 +232,7 @@ final class RemoteLink {
         double budget = (now - repaidAt) / SECOND * maxBytesPerSecond;
         repaidAt = now;
         do {
-            ToDoubleFunction<Member> shares = shares(debtors);
+            ToDoubleFunction<Member> shares = shares(member -> member.debt > 0);
             double offered = budget;
             for (Member debtor : debtors) {
                 double paid = Math.min(debtor.debt, offered * shares.applyAsDouble(debtor));
@@ -242,12 +242,17 @@ final class RemoteLink {
         } while (debtors.removeIf(member -> member.debt <= 0));
     }
 
-    private static ToDoubleFunction<Member> shares(List<Member> contenders) {
-        double floor =
-                contenders.stream().mapToDouble(member -> member.weight).max().orElse(0) / MAX_WEIGHT_RATIO;
-        double sum = contenders.stream()
-                .mapToDouble(member -> Math.max(floor, member.weight))
-                .sum();
-        return member -> Math.max(floor, member.weight) / sum;
+    private ToDoubleFunction<Member> shares(Predicate<Member> contends) {
+        double heaviest = 0;
+        for (Member member : members) {
+            heaviest = Math.max(heaviest, contends.test(member) ? member.weight : 0);
+        }
+        double floor = heaviest / MAX_WEIGHT_RATIO;
+        double sum = 0;
+        for (Member member : members) {
+            sum += contends.test(member) ? Math.max(floor, member.weight) : 0;
+        }
+        double total = sum;
+        return member -> Math.max(floor, member.weight) / total;
     }
 }
