@@ -59,6 +59,16 @@ record ObservedCatalog(Catalog catalog, Receptions receptions, IntSupplier parti
     }
 
     @Override
+    public void deleteDurably(String key) {
+        catalog.deleteDurably(key);
+    }
+
+    @Override
+    public void sync(String key) {
+        catalog.sync(key);
+    }
+
+    @Override
     public String locate(String key) {
         return catalog.locate(key);
     }
