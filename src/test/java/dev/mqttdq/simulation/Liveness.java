@@ -220,7 +220,7 @@ final class Liveness {
 
     private boolean hasEnded(Message message) {
         boolean ended = message.deliveries > 0 || message.excuse != null;
-        if (message.deliveries > 0) {
+        if (message.deliveries > 0 || (ended && message.handedOver)) {
             deliveredAtNanos.put(message.topic, world.scheduler.nanoTime());
         }
         if (ended && held(message).isZero()) {
