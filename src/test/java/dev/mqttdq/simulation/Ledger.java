@@ -463,8 +463,9 @@ final class Ledger {
     }
 
     /** A message whose dead letter a failing disk has not stored is still in the queue at the next start. */
-    private void deadLettersUndone(String host) {
+    private void deadLettersUndone(String host, Predicate<Message> isStopped) {
         messages.stream()
+                .filter(isStopped)
                 .filter(message -> message.isPending() && ordering.isOvertaken(message) && isDeliveredBy(host, message))
                 .filter(message -> isStorageImpaired(host) && hasFailed(message, routes.apply(message.route)))
                 .forEach(message -> ordering.mayBeLate(message, "a restart undid its dead letter"));
@@ -672,6 +673,7 @@ final class Ledger {
 
     /** A bridge has stopped, so it no longer waits for acknowledgements. A shared connection outlasts that. */
     void bridgeStopped(String host, String name) {
+        deadLettersUndone(host, message -> name.startsWith(message.route));
         for (Message message : messages) {
             if (isDeliveredBy(host, message) && (name.startsWith(message.route) || Scenario.isReceiver(name))) {
                 duplicates.abandonDeliveries(message);
@@ -763,7 +765,7 @@ final class Ledger {
      * Returns the host's entry in {@link #unsyncedAtKill}, which is empty if this process had the time for an fsync.
      */
     private List<Message> processEnded(String host) {
-        deadLettersUndone(host);
+        deadLettersUndone(host, any -> true);
         List<Message> unsynced = unsyncedAtKill.computeIfAbsent(host, any -> new ArrayList<>());
         Long since = runningSince.remove(host);
         if (since != null && scheduler.nanoTime() - since > SYNCED.toNanos() && !isStorageImpaired(host)) {
