@@ -37,7 +37,10 @@ class KafkaCurrentFirstIT {
             device.publish("plant/1", 1);
 
             Site.eventually(() -> assertThat(log.firstArrivals("plant/1")).contains((long) BACKLOG));
-            assertThat(log.firstArrivals("plant/1")).doesNotContain(BACKLOG - 1L);
+            // The burst is recent, so its last readings count as new too, and may have arrived already.
+            assertThat(log.firstArrivals("plant/1"))
+                    .as("most of the backlog still waits")
+                    .hasSizeLessThan(BACKLOG / 2);
             site.assertNoBugIsLogged();
         }
     }

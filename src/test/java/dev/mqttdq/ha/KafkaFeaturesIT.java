@@ -273,6 +273,10 @@ class KafkaFeaturesIT {
         assertThat(site.any().bridge("kept").path("status").asString()).isEqualTo("disabled");
         try (Subscriber subscriber = Subscriber.to(site.remote, "k/#")) {
             configure(Site.bridge("kept", "k/#", "renamed_from = " + aside));
+            // The pause outlasts the time in which the bridge was disabled.
+            awaitOk("kept");
+            assertThat(site.any().bridge("kept").path("paused").asBoolean()).isTrue();
+            expect(204, "POST", "/bridges/kept/resume");
             assertThat(subscriber.awaitDistinct(30).outOfOrder()).isEmpty();
         }
         awaitOk("kept");
