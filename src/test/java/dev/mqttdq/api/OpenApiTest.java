@@ -366,6 +366,9 @@ class OpenApiTest {
                         "DELETE /bridges/{bridge}/replay/messages",
                         "DELETE /clients",
                         "PATCH /config",
+                        "PATCH /message_queues/queues/{name}",
+                        "PATCH /queue",
+                        "PATCH /queue/{name}",
                         "POST /bridges/{bridge}/replay",
                         "POST /bridges/{bridge}/test",
                         "POST /bridges/{name}/messages/import",
@@ -375,7 +378,10 @@ class OpenApiTest {
                         "POST /remotes/{remote}/test",
                         "POST /site/copied",
                         "POST /site/renamed",
-                        "PUT /config");
+                        "PUT /config",
+                        "PUT /message_queues/queues/{name}",
+                        "PUT /queue",
+                        "PUT /queue/{name}");
     }
 
     @Test
