@@ -15,6 +15,7 @@
 
 enum { TOPICS = 100, STAMP_AT = 5, STAMP_DIGITS = 19, MAX_INFLIGHT = 1000, MAX_INFLIGHT_BYTES = 8 << 20 };
 
+static bool accepted;
 static int done;
 static int count;
 static long long first_nanos, last_nanos;
@@ -31,6 +32,11 @@ static void check(int result) {
         fprintf(stderr, "load: %s\n", mosquitto_strerror(result));
         exit(1);
     }
+}
+
+static void connected(struct mosquitto *client, void *data, int refusal) {
+    check(refusal == 0 ? MOSQ_ERR_SUCCESS : MOSQ_ERR_CONN_REFUSED);
+    accepted = true;
 }
 
 static void published(struct mosquitto *client, void *data, int id) {
@@ -100,7 +106,12 @@ int main(int argc, char **argv) {
     mosquitto_lib_init();
     struct mosquitto *client = mosquitto_new(NULL, true, NULL);
     mosquitto_max_inflight_messages_set(client, MAX_INFLIGHT);
+    mosquitto_connect_callback_set(client, connected);
     check(mosquitto_connect(client, "127.0.0.1", atoi(argv[2]), 600));
+    /* Exiting with an unread CONNACK resets the connection, and the broker then discards QoS 0 messages. */
+    while (!accepted) {
+        check(mosquitto_loop(client, 1000, 1));
+    }
     count = atoi(argv[4]);
     if (strcmp(argv[1], "pub") == 0) {
         publish(client, atoi(argv[3]), argv[5], atoi(argv[6]), atoi(argv[7]));
