@@ -219,6 +219,29 @@ class AnnouncedChangesIT {
     }
 
     @Test
+    void aNewAddressOfTheSourceIsAnnouncedAndTheSameBrokerResumesTheSession() {
+        String direct = config(bridge("up", ""));
+        try (TcpProxy oldAddress = TcpProxy.to(site);
+                Subscriber subscriber = Subscriber.to(cloud, "up/#");
+                ServiceProcess service =
+                        start(bridge("up", "") + "local.server = \"%s\"".formatted(oldAddress.address()))) {
+            service.status().awaitOk("up");
+            oldAddress.refuse();
+            await().until(() -> !service.bridge("up").path("local_connected").asBoolean());
+            Publisher.publishAll(site, 50, 1, "up/1");
+
+            JsonNode losses = put(service, "?dry_run=true", direct).path("losses");
+            put(service, "", direct);
+
+            assertThat(losses.valueStream().map(JsonNode::asString))
+                    .singleElement()
+                    .asString()
+                    .contains("Bridge up: this change abandons its session at the local broker (server)");
+            assertThat(subscriber.awaitDistinct(50).outOfOrder()).isEmpty();
+        }
+    }
+
+    @Test
     void aMergeKeepsEachSectionThatItOmits() {
         try (ServiceProcess service = start(bridge("up", ""))) {
             JsonNode omitted = put(service, "?merge=true", "{\"listener\": {\"users\": {\"anna\": \"" + HASH + "\"}}}");
