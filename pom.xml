@@ -43,8 +43,8 @@
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <!-- test -->
     <!-- Each JVM lives for minutes, and shares two processors with others: the second compiler costs more than it saves.
-         The sizes avoid full collections and recompilation. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn256m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:-UseCodeCacheFlushing</argLine>
+         Bytecode is still verified where a test starts the service as a process. The sizes avoid full collections and recompilation. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Xmn256m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:-UseCodeCacheFlushing</argLine>
     <!-- The console shows a result for each class. The output of the tests goes beside the reports. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- "slow": long fault and overload tests. "system": tests that start several heavy processes. -->
