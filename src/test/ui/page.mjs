@@ -329,17 +329,14 @@ async function readTheDescription() {
 
 try {
   await page.clock.install({time: new Date('2026-01-15T10:00:00')});
-  const selection = await stage('selection');
-  for (const name of selection ? selection.split(' ') : Object.keys(states)) {
+  for (const name of Object.keys(states)) {
     await stage(name);
     await open(name === 'many' ? 3 : 12);
     await states[name]();
     assert.deepEqual(troubles, [], name);
   }
-  if (!selection) {
-    await readTheDescription();
-    await onlyLook();
-  }
+  await readTheDescription();
+  await onlyLook();
 } finally {
   await finish();
 }

@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -44,6 +45,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Holds what the API answers against what its description says. */
 @ApiTest
+@Tag("slow")
+@Tag("ci")
 class OpenApiTest {
 
     private static final JsonMapper JSON = new JsonMapper();

@@ -33,11 +33,6 @@ class PageIT {
     }
 
     @Test
-    void resendsADeadLetterByKeyboard() throws Exception {
-        run("page.mjs", "losing");
-    }
-
-    @Test
     @Tag("slow")
     @Tag("ci")
     void showsEveryState() throws Exception {
@@ -50,13 +45,10 @@ class PageIT {
         run("traffic.mjs");
     }
 
-    private void run(String script, String... onlyStates) throws Exception {
+    private void run(String script) throws Exception {
         Stage stage = new Stage(bridges, operations, configuration, queues);
 
         Browser.run(script, port, name -> {
-            if (name.equals("selection")) {
-                return String.join(" ", onlyStates);
-            }
             stage.set(name);
             return "";
         });

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,8 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Nothing that the service says, to anybody, holds a password. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("slow")
+@Tag("ci")
 class SecretsIT {
 
     private static final String[] SECRETS_IN_TEXT = {

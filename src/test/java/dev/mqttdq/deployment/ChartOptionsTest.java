@@ -11,12 +11,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** HTTPS, restarts, external access and the example values. */
+@Tag("slow")
+@Tag("ci")
 class ChartOptionsTest {
 
     private static final Path CHART = Path.of("helm", "mqtt-dq");

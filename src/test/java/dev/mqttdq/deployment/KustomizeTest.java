@@ -17,11 +17,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code kubectl kustomize} makes of the base and of the example; skipped where there is no kubectl. */
 @RequiresPrograms("kubectl")
+@Tag("slow")
+@Tag("ci")
 class KustomizeTest {
 
     private static final Path BASE = Path.of("k8s", "base");

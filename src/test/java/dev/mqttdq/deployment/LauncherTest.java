@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The launcher's choices, with a stand-in for Java that prints its arguments. {@link PackagesIT} runs the real one. */
 @RequiresPrograms({"sh", "flock"})
+@Tag("slow")
+@Tag("ci")
 class LauncherTest {
 
     private static final String BUILDING = "building the class-data archive";

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.eclipse.paho.mqttv5.common.packet.UserProperty;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -32,6 +33,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every kind of message on its whole way, byte for byte, at once and after a restart while queued. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
+@Tag("ci")
 class MessageMatrixIT {
 
     private static final List<String> TOPICS = List.of(

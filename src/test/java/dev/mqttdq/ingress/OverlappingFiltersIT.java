@@ -21,12 +21,15 @@ import io.netty.handler.codec.mqtt.MqttProperties.IntegerProperty;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A message that several filters of a session match is taken once, however many copies the broker sends. */
+@Tag("slow")
+@Tag("ci")
 class OverlappingFiltersIT {
 
     private static final String ONE = "a/+/c";

@@ -11,12 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Python 3.13 verifies strictly by default, and a CA certificate stays on the devices for years. */
 @RequiresPrograms({"bash", "openssl"})
+@Tag("slow")
+@Tag("ci")
 class CertificateRecipesIT {
 
     static List<Path> pagesWithRecipes() throws IOException {

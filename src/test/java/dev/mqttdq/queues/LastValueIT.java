@@ -9,11 +9,14 @@ import dev.mqttdq.testkit.WireClient;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import java.nio.charset.StandardCharsets;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Queues that keep the last value of each key, as consumers see them. */
 @ExtendWith(RunningQueues.class)
+@Tag("slow")
+@Tag("ci")
 class LastValueIT {
 
     private final QueueNode node;

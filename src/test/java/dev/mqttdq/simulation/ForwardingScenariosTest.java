@@ -17,12 +17,15 @@ import io.netty.handler.codec.mqtt.MqttVersion;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Messages that the listener forwards are neither stale nor reordered after an outage of the local broker. */
+@Tag("slow")
+@Tag("ci")
 class ForwardingScenariosTest extends WorkQueueScenario {
 
     private static final String STATUS = "$local/status";

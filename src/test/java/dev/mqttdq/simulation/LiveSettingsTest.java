@@ -15,11 +15,14 @@ import java.util.Random;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A reload of each {@link Live} setting takes effect without a reconnect. A new one fails until it has a case here. */
+@Tag("slow")
+@Tag("ci")
 class LiveSettingsTest {
     private static final String BRIDGE =
             "bridges.b { remote = cloud, filter_topic = \"d/#\", remote_topic = \"${topic}\", pool_size = 1, buffer_pool_size = 1, %s }";

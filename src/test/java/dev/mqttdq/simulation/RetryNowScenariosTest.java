@@ -14,12 +14,15 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator ends the back-off of a long outage, in virtual time. */
+@Tag("slow")
+@Tag("ci")
 class RetryNowScenariosTest {
 
     private static final String BRIDGE = "bridges.b { filter_topic = \"data/#\", remote_topic = \"${topic}\" }\n";

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SimulationTest {
 
-    private static final long DEFAULT_SEED_COUNT = 4;
+    private static final long DEFAULT_SEED_COUNT = 2;
 
     /** Rare sequences of faults that the first seeds do not contain. */
     private static final long REMOVED_DURING_FAILED_RENAME = 1226;

@@ -18,12 +18,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A real mosquitto runs the same lines, and must forward what the imported configuration would. */
 @RequiresPrograms("mosquitto")
+@Tag("slow")
+@Tag("ci")
 class ImportLikeMosquittoIT {
 
     /**

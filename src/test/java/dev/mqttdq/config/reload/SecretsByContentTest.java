@@ -22,12 +22,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Secrets in settings that are not declared as secret. */
+@Tag("slow")
+@Tag("ci")
 class SecretsByContentTest {
 
     private static final String MARK = "MARK3D0";

@@ -26,10 +26,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A feed on a real partition, with a remote that rejects some topics for a long time. The test is the connector. */
+@Tag("slow")
+@Tag("ci")
 class DeniedTopicTest {
 
     private static final int BATCH = 2_000;

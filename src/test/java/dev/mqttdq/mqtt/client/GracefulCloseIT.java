@@ -17,8 +17,11 @@ import dev.mqttdq.testkit.EmbeddedBroker;
 import dev.mqttdq.testkit.Subscriber;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
+@Tag("ci")
 class GracefulCloseIT {
 
     private static final int ROUNDS = 20;

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Random requests to a last-value queue with limits, and restarts, each held against a naive queue in memory. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
+@Tag("ci")
 class MessageQueueModelTest extends EngineContract {
 
     private static final int STEPS = 80;

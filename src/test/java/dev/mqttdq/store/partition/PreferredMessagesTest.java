@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToIntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A queue that prefers some messages to others and holds some back. Here the first character says how much it prefers
  * one.
  */
+@Tag("slow")
+@Tag("ci")
 class PreferredMessagesTest extends EngineContract {
 
     private static final long NEVER = Long.MAX_VALUE;

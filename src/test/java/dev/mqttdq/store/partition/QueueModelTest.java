@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -32,6 +33,8 @@ import org.springframework.util.FileSystemUtils;
 
 /** Random sequences of requests, restarts and crashes, each held against a map in memory. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
+@Tag("ci")
 class QueueModelTest {
 
     private static final int STEPS = 60;

@@ -26,6 +26,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,6 +34,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Renames and changes of {@code buffer_pool_size} keep every message and its order, wherever a crash interrupts them.
  */
+@Tag("slow")
+@Tag("ci")
 class InterruptedLayoutChangeTest {
 
     private static final int CHANGES = 4;

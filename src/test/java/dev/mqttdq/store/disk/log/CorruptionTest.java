@@ -31,12 +31,15 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What becomes of a partition whose files are damaged: it opens, gives what is left, counts what is not. */
+@Tag("slow")
+@Tag("ci")
 class CorruptionTest {
 
     private static final int COUNT = 3_000;

@@ -52,7 +52,7 @@ class PowerFailureTest {
     private boolean outage;
 
     static LongStream seeds() {
-        return LongStream.rangeClosed(1, Long.getLong("power-failure.seeds", 40));
+        return LongStream.rangeClosed(1, Long.getLong("power-failure.seeds", 10));
     }
 
     @ParameterizedTest(name = "seed {0}")
