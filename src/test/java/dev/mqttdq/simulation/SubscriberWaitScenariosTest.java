@@ -186,6 +186,38 @@ class SubscriberWaitScenariosTest {
         assertThatABacklogWaits();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {30, 115, 150})
+    void aWaitThatHasSucceededBeginsAnewWithTheNextRestart(int secondsApart) {
+        deliverAndLoseTheRemote(PLAIN, "a/1");
+        publish("a/1", 10);
+        returnFor(10);
+        subscribed = topic -> true;
+        site.run(ofSeconds(secondsApart - 10));
+
+        loseTheRemote();
+
+        assertThatABacklogWaits();
+    }
+
+    @Test
+    void aSubscriberThatLeavesJustBeforeItsBrokerGetsTheRestOfAWholeWait() {
+        deliverAndLoseTheRemote(PLAIN, "a/1");
+        subscribed = topic -> true;
+        returnFor(112);
+        subscribed = topic -> false;
+        publish("a/1", 1);
+        site.run(ofSeconds(1));
+        loseTheRemote();
+        publish("a/1", 10);
+
+        returnFor(30);
+        subscribed = topic -> true;
+        site.run();
+
+        assertThat(site.bridge("up").counts().noSubscribers()).isZero();
+    }
+
     @Test
     void theSubscribersAreKnownAfterAKillDuringTheOutage() throws IOException {
         deliverAndLoseTheRemote(PLAIN, "a/1");

@@ -4,24 +4,33 @@ import java.time.Duration;
 
 /**
  * The period of {@code subscriber_wait_s} after a connect, in which a connector retries messages that have reached no
- * subscriber. It is limited, because some topics never get one. Only connected time counts. Belongs to the connector's
- * loop.
+ * subscriber. It is limited, because some topics never get one. Only connected time counts. Each connect begins a new
+ * period, less the time that messages have already waited without success. Belongs to the connector's loop.
  */
 public final class SubscriberWait {
 
     /**
-     * The connected time that must pass after a wait before a connect starts another. It equals the longest back-off.
-     * Without it, a topic that has no subscriber would wait for ever on a flapping link.
+     * The connected time that must pass after a failed wait before a connect starts another. It equals the longest
+     * back-off. Without it, a topic that has no subscriber would wait for ever on a flapping link.
      */
     private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
+    /**
+     * A wait has succeeded once no message has been held for this long. A shorter gap proves nothing, because the first
+     * subscriber releases all topics, and those that still have none are then held again.
+     */
+    private static final long SUCCESS_NANOS = Duration.ofSeconds(5).toNanos();
+
     private final long waitNanos;
 
-    /** Whether a message has been held back in this period. Until then, each connect restarts the period. */
-    private boolean used;
-
-    /** The connected time since the current wait began. */
+    /** The used part of the current period. */
     private long elapsedNanos;
+
+    /** The time for which messages have waited without success, and the time since that wait has failed. */
+    private long unsuccessfulNanos;
+
+    /** The time since a message last waited. */
+    private long idleNanos;
 
     private long countedAtNanos;
 
@@ -31,26 +40,34 @@ public final class SubscriberWait {
 
     /** @param moved whether the connector only changed to another connection to the same server */
     public void connected(boolean moved, long nowNanos) {
-        if (!moved && (!used || elapsedNanos > waitNanos + PAUSE_NANOS)) {
+        if (!moved && unsuccessfulNanos > waitNanos + PAUSE_NANOS) {
             restart();
+        } else if (!moved) {
+            elapsedNanos = unsuccessfulNanos;
         }
         countedAtNanos = nowNanos;
     }
 
     public void restart() {
         elapsedNanos = 0;
-        used = false;
+        unsuccessfulNanos = 0;
     }
 
-    /** Call it periodically while connected. */
-    public void advance(long nowNanos) {
-        elapsedNanos += nowNanos - countedAtNanos;
+    /**
+     * Call it periodically while connected.
+     *
+     * @param unsuccessful whether messages wait for a subscriber, or have waited until the end of this period
+     */
+    public void advance(boolean unsuccessful, long nowNanos) {
+        long step = nowNanos - countedAtNanos;
         countedAtNanos = nowNanos;
-    }
-
-    /** Records that a message is held back, so that a reconnect no longer restarts the period. */
-    public void use() {
-        used = true;
+        elapsedNanos += step;
+        idleNanos = unsuccessful ? 0 : idleNanos + step;
+        if (unsuccessful) {
+            unsuccessfulNanos += step;
+        } else if (idleNanos >= SUCCESS_NANOS) {
+            unsuccessfulNanos = 0;
+        }
     }
 
     public boolean isActive() {

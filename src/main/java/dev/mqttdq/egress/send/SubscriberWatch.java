@@ -119,7 +119,7 @@ final class SubscriberWatch {
 
     /** Call it before each turn of sending. */
     void advance(long nowNanos) {
-        period.advance(nowNanos);
+        period.advance(!unheard.isEmpty() || failedAtNanos != null, nowNanos);
         if (unheard.isEmpty()) {
             holdsKnownTopic = false;
             boolean expectsResponses = isStarting ? feeds.any(PartitionFeed::hasUnparked) : !inflight.isEmpty();
@@ -186,7 +186,6 @@ final class SubscriberWatch {
         if (!period.isActive() || !(isKnown(delivery) || expectsSubscriberOfUnknownTopic())) {
             return false;
         }
-        period.use();
         boolean isLastAttempt = settings.maxPublishRetries() >= 0 && delivery.number() >= settings.maxPublishRetries();
         return !isLastAttempt && unheard.canHold(delivery);
     }
