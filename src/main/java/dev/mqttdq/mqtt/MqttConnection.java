@@ -26,6 +26,14 @@ public interface MqttConnection {
     }
 
     /**
+     * Whether the server has accepted a TCP connection of this attempt, which proves that the link works. It stays true
+     * after the close. A shared connection does not report it.
+     */
+    default boolean hasReachedServer() {
+        return false;
+    }
+
+    /**
      * Prepares a planned reconnect: it completes the messages in flight, so that none is lost or duplicated for any
      * publisher or subscriber of the connection. This takes a bounded time, and never fails. The connection carries no
      * messages afterwards and may be closed, without an event for the listener. So the caller must then

@@ -85,6 +85,12 @@ public final class SupervisedConnection {
      */
     private static final int DELAYS_PER_FULL_ATTEMPT = 100;
 
+    /**
+     * A server that accepts TCP but gives no CONNACK gets this many quick attempts, because a load balancer behaves so
+     * while its broker restarts. Each costs a handshake, so the usual back-off follows.
+     */
+    private static final int QUICK_ATTEMPTS_AT_MUTE_SERVER = 60;
+
     private static final Duration CONFLICT_VISIBLE = Duration.ofMillis(1_200);
 
     private final ConnectionLog connectionLog;
@@ -107,6 +113,9 @@ public final class SupervisedConnection {
     private @Nullable Duration connectTime;
 
     private long fullAttemptAtNanos;
+
+    /** The attempts since the last connection that have reached the server, and failed. */
+    private int attemptsAtMuteServer;
 
     private State state = State.STOPPED;
     private int confirmations;
@@ -214,7 +223,8 @@ public final class SupervisedConnection {
 
     /**
      * Keeps the time between two attempts below this limit while the link is down, unless the settings have a limit of
-     * their own. Such attempts cost nearly nothing. A broker that refuses the connection gets the usual back-off.
+     * their own. Such attempts cost nearly nothing. A server that refuses the connection, or keeps accepting TCP
+     * without a CONNACK, gets the usual back-off.
      */
     public void reconnectWithin(Duration limit) {
         maxDelay = limit;
@@ -543,13 +553,19 @@ public final class SupervisedConnection {
         }
         Duration timeout = Collections.max(List.of(MIN_SHORT_ATTEMPT, limit, lastConnectTime.multipliedBy(2)));
         loop.schedule(timeout, () -> {
-            if (attempt == which && which.acceptedAtNanos == null) {
+            if (attempt == which && which.acceptedAtNanos == null && !isAtMuteServer(which)) {
                 String cause = "connection failed: no response within " + timeout.toSeconds() + " s";
                 end(which, new RemoteException(RemoteException.Reason.CONNECT_FAILED, cause).afterUnansweredConnect());
-                // The attempt has lasted as long as the delay would, so the next one begins at once.
-                policy.brokerIsReachable();
+                if (!refused && which.settings.broker().link().maxReconnectDelay() == null) {
+                    // The attempt has lasted as long as the delay would, so the next one begins at once.
+                    policy.brokerIsReachable();
+                }
             }
         });
+    }
+
+    private boolean isAtMuteServer(Attempt<?> which) {
+        return attemptsAtMuteServer >= QUICK_ATTEMPTS_AT_MUTE_SERVER && which.connection.hasReachedServer();
     }
 
     /** Moves an attempt or a connection when another server becomes current. */
@@ -652,9 +668,12 @@ public final class SupervisedConnection {
         }
         if (wasConnected) {
             fullAttemptAtNanos = loop.nanoTime();
+            attemptsAtMuteServer = 0;
+        } else if (which.connection.hasReachedServer()) {
+            attemptsAtMuteServer++;
         }
         boolean wasRefused = refused;
-        refused = reason.isRefusal(which.settings.broker());
+        refused = reason.isRefusal(which.settings.broker()) || isAtMuteServer(which);
         if (maxDelay != null && refused && !wasRefused) {
             // The many attempts of an outage must not give the first refusal the longest back-off.
             policy.forgetFailedAttempts();

@@ -215,6 +215,11 @@ public final class BrokerConnection implements PublishingConnection, Subscribing
     }
 
     @Override
+    public boolean hasReachedServer() {
+        return attempt.hasReachedServer();
+    }
+
+    @Override
     public ServerAddress server() {
         return settings.server();
     }

@@ -1,5 +1,6 @@
 package dev.mqttdq.mqtt.connection;
 
+import io.netty.handler.proxy.ProxyHandler;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -61,6 +62,7 @@ final class ConnectAttempt {
     private long startedAt;
     private boolean expectsSession;
     private volatile boolean awaitsSession;
+    private volatile boolean reachedServer;
 
     // The results of earlier sockets.
     private String clientId;
@@ -136,6 +138,11 @@ final class ConnectAttempt {
     /** Whether the timeout was extended because the broker may be loading the session. Thread-safe. */
     boolean awaitsSession() {
         return awaitsSession;
+    }
+
+    /** Whether the server has accepted a socket, or the proxy has opened a tunnel to it. Thread-safe. */
+    boolean hasReachedServer() {
+        return reachedServer;
     }
 
     boolean mayHaveStartedSession() {
@@ -244,11 +251,9 @@ final class ConnectAttempt {
                     @Override
                     protected void initChannel(Channel channel) {
                         if (proxy != null) {
-                            channel.pipeline()
-                                    .addLast(Tunnels.through(
-                                            proxy,
-                                            address,
-                                            broker.connectTimeout().toMillis()));
+                            ProxyHandler tunnel = Tunnels.through(proxy, address, broker.connectTimeout().toMillis());
+                            tunnel.connectFuture().addListener(opened -> recordReached(opened.isSuccess()));
+                            channel.pipeline().addLast(tunnel);
                         }
                         pipeline = new SocketAttempt(channel, target, addressIndex).handlers;
                         if (!broker.isLocal() && broker.certificates() == null) {
@@ -261,6 +266,7 @@ final class ConnectAttempt {
                                 ? new InetSocketAddress(address, broker.broker().port())
                                 : Tunnels.destination(broker.broker()))
                 .addListener(attempt -> {
+                    recordReached(proxy == null && attempt.isSuccess());
                     if (attempt.isSuccess() || connection.isClosed()) {
                         return;
                     }
@@ -270,6 +276,12 @@ final class ConnectAttempt {
                         connection.fail(RemoteException.failedBeforeConnect(broker, attempt.cause()));
                     }
                 });
+    }
+
+    private void recordReached(boolean reached) {
+        if (reached) {
+            reachedServer = true;
+        }
     }
 
     /**
