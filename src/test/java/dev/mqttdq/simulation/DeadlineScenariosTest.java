@@ -1,5 +1,6 @@
 package dev.mqttdq.simulation;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
@@ -145,6 +146,54 @@ class DeadlineScenariosTest {
         site.run(Duration.ofMinutes(10));
 
         assertThat(refusals).hasSizeBetween(10, 20);
+    }
+
+    /** Returns the attempts of an hour, long after the outage has begun. */
+    private int attemptsInAnHour() {
+        site.uplink.cut();
+        site.run(Duration.ofMinutes(10));
+        AtomicInteger attempts = new AtomicInteger();
+        site.uplink.onConnect = site.uplink.onConnect.andThen(connection -> attempts.incrementAndGet());
+        site.run(Duration.ofHours(1));
+        return attempts.get();
+    }
+
+    @Test
+    void aServerThatAcceptsTcpAndStaysSilentGetsTheUsualBackOff() {
+        start(true);
+
+        site.uplink.setState(Link.State.SILENT);
+
+        assertThat(attemptsInAnHour()).isBetween(30, 60);
+    }
+
+    @Test
+    void aServerThatAcceptsTcpAndClosesGetsTheUsualBackOff() {
+        start(false);
+
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                return Verdict.CLOSE;
+            }
+        });
+
+        // An attempt may open a further socket for another protocol version.
+        assertThat(attemptsInAnHour()).isBetween(30, 160);
+    }
+
+    @Test
+    void aWrittenReconnectDelayAlsoFollowsAnAttemptWithoutAResponse() {
+        create(DEADLINE, true);
+        commands.settings = "remotes.cloud.max_reconnect_delay_s = 60";
+        commands.startAndSubscribe();
+        AtomicInteger attempts = new AtomicInteger();
+        site.uplink.onConnect = connection -> attempts.incrementAndGet();
+
+        site.uplink.setState(Link.State.SILENT);
+        site.run(Duration.ofMinutes(3));
+
+        assertThat(attempts.get()).isBetween(3, 10);
     }
 
     @Test
@@ -319,6 +368,62 @@ class DeadlineScenariosTest {
         site.run(Duration.ofSeconds(1));
 
         assertThat(commands.delivered).containsExactly(fresh);
+    }
+
+    /** Like NATS, the broker resends the commands that a cut has interrupted only when their timer ends. */
+    private void resendAfter(Duration ackWait) {
+        site.cloud.model.policies.add(new BrokerPolicy() {
+            @Override
+            public Verdict onConnect(ModelConnection connection) {
+                Session session = site.cloud.model.sessions.get(connection.clientId);
+                if (session != null) {
+                    session.inflight.forEach((packetId, message) -> site.scheduler.after(ackWait, () -> {
+                        if (session.connection != null) {
+                            session.connection.resend(packetId, message);
+                        }
+                    }));
+                    session.inflight.clear();
+                }
+                return Verdict.ACCEPT;
+            }
+        });
+    }
+
+    private int publishIntoACut() {
+        int command = commands.publish();
+        site.uplink.cut();
+        return command;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCommandThatIsResentLongAfterTheReconnectIsLate(boolean cutsAgain) {
+        create(Duration.ofSeconds(20), false);
+        resendAfter(Duration.ofSeconds(30));
+        commands.startAndSubscribe();
+        site.run(Duration.ofMinutes(2));
+
+        int command = publishIntoACut();
+        site.run(Duration.ofSeconds(24));
+        if (cutsAgain) {
+            site.uplink.cut();
+        }
+        site.run(DEADLINE);
+
+        assertThat(site.deadLetters("commands")).containsExactly(Integer.toString(command));
+    }
+
+    @Test
+    void aCommandThatIsResentWithinItsDeadlineArrives() {
+        create(Duration.ofSeconds(60), false);
+        resendAfter(Duration.ofSeconds(30));
+        commands.startAndSubscribe();
+        site.run(Duration.ofMinutes(2));
+
+        int command = publishIntoACut();
+        site.run();
+
+        assertThat(commands.delivered).containsExactly(command);
     }
 
     @Test

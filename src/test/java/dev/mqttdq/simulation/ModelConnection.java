@@ -341,6 +341,12 @@ final class ModelConnection implements Link.Endpoint {
         return next;
     }
 
+    /** Sends a message again that is not in flight any more, as a broker with a retry timer does. */
+    void resend(int id, Outgoing outgoing) {
+        session.inflight.put(id, outgoing);
+        send(outgoing, id, true);
+    }
+
     private void send(Outgoing outgoing, int id, boolean duplicate) {
         Publication message = outgoing.message();
         broker.policies.forEach(policy -> policy.sent(this, outgoing, duplicate));

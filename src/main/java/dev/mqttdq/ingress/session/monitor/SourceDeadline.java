@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * room at the response, every later message thus reached the broker after the ping was sent. Without such a proof, the
  * previous one stays in force, also across a reconnect. A session whose proof is too old is discarded.
  *
+ * <p>A broker should resend unacknowledged messages right after the CONNACK. NATS resends them on a timer instead, and
+ * answers pings meanwhile. Once a broker has resent a message after a proof, its redeliveries are therefore dated from
+ * before the latest series of disconnects.
+ *
  * <p>Belongs to the session's loop; any thread may call {@link #earliestArrival}.
  */
 public final class SourceDeadline {
@@ -45,6 +49,9 @@ public final class SourceDeadline {
 
     private static final Duration MIN_PING_TIMEOUT = Duration.ofSeconds(3);
 
+    /** A connection that has lasted this long ends a series of disconnects. It is twice the resend timer of NATS. */
+    private static final Duration ALL_RESENT = Duration.ofMinutes(1);
+
     private final Duration deadline;
     private final Duration interval;
 
@@ -63,6 +70,12 @@ public final class SourceDeadline {
     /** The same for a message that was in flight at that proof, which the broker may deliver again. */
     private volatile @Nullable Moment earliestRedelivery;
 
+    /** The {@link #earliestRedelivery} at the first of the latest series of disconnects; null if there was none. */
+    private volatile @Nullable Moment beforeDisconnects;
+
+    /** Whether the broker has ever resent a message after the first proof of a connection. */
+    private volatile boolean resendsLate;
+
     /**
      * Whether the session may deliver retained messages of any age. Before MQTT 5, each SUBSCRIBE queues them, and they
      * can outlast its connection.
@@ -70,7 +83,8 @@ public final class SourceDeadline {
     private volatile boolean hasRetainedCopies;
 
     // The following fields describe the current connection.
-    private boolean hasProof;
+    private volatile boolean hasProof;
+    private long connectedAtNanos;
     private long lastProofNanos;
     private @Nullable SubscribingConnection connection;
     private @Nullable Long pingSentAtNanos;
@@ -113,7 +127,13 @@ public final class SourceDeadline {
         if (publish.retain() && hasRetainedCopies) {
             return null;
         }
-        return publish.duplicate() ? earliestRedelivery : earliestArrival;
+        if (!publish.duplicate()) {
+            return earliestArrival;
+        }
+        if (hasProof) {
+            resendsLate = true;
+        }
+        return resendsLate ? beforeDisconnects : earliestRedelivery;
     }
 
     /**
@@ -133,6 +153,7 @@ public final class SourceDeadline {
     public void startedClean() {
         earliestArrival = runtime.now();
         earliestRedelivery = earliestArrival;
+        beforeDisconnects = null;
         hasRetainedCopies = false;
     }
 
@@ -142,14 +163,20 @@ public final class SourceDeadline {
         }
         connection = next;
         hasProof = false;
-        lastProofNanos = runtime.loop().nanoTime();
+        connectedAtNanos = runtime.loop().nanoTime();
+        lastProofNanos = connectedAtNanos;
         pingSentAtNanos = null;
         minWindow = assumedWindow;
         runtime.loop().schedule(Collections.min(List.of(interval, FIRST_PING)), () -> ping(next));
     }
 
     public void disconnected() {
+        boolean wasStable = connection != null && runtime.loop().nanoTime() - connectedAtNanos >= ALL_RESENT.toNanos();
+        if (wasStable || beforeDisconnects == null) {
+            beforeDisconnects = earliestRedelivery;
+        }
         connection = null;
+        hasProof = false;
     }
 
     private void ping(SubscribingConnection pinged) {
