@@ -52,8 +52,12 @@ class NatsDeadlineIT {
                 publishUntilItArrives(nats, device, "after");
 
                 await().atMost(Duration.ofMinutes(1))
-                        .until(() -> !device.log().arrivals("commands/interrupted").isEmpty()
-                                || service.bridge("commands").at("/drop_by_reason/late").asInt() > 0);
+                        .until(() ->
+                                !device.log().arrivals("commands/interrupted").isEmpty()
+                                        || service.bridge("commands")
+                                                        .at("/drop_by_reason/late")
+                                                        .asInt()
+                                                > 0);
                 assertThat(device.log().arrivals()).map(Arrival::text).doesNotContain("interrupted");
             }
         }

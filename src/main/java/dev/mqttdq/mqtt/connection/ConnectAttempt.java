@@ -1,6 +1,5 @@
 package dev.mqttdq.mqtt.connection;
 
-import io.netty.handler.proxy.ProxyHandler;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ProxyAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -22,6 +21,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
+import io.netty.handler.proxy.ProxyHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -251,7 +251,8 @@ final class ConnectAttempt {
                     @Override
                     protected void initChannel(Channel channel) {
                         if (proxy != null) {
-                            ProxyHandler tunnel = Tunnels.through(proxy, address, broker.connectTimeout().toMillis());
+                            ProxyHandler tunnel = Tunnels.through(
+                                    proxy, address, broker.connectTimeout().toMillis());
                             tunnel.connectFuture().addListener(opened -> recordReached(opened.isSuccess()));
                             channel.pipeline().addLast(tunnel);
                         }
