@@ -1,4 +1,4 @@
-# docker build -t mqtt-dq:0.17.0 .
+# docker build -t mqtt-dq:0.18.0 .
 # With --build-arg PREBUILT=true, the build uses target/mqtt-dq.jar instead of compiling the sources.
 FROM docker.io/library/maven:3.9-eclipse-temurin-17 AS build
 ARG PREBUILT=false

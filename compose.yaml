@@ -9,7 +9,7 @@ services:
       - ./packaging/compose/mosquitto.conf:/mosquitto/config/mosquitto.conf:ro,z
   mqtt-dq:
     build: .
-    image: mqtt-dq:0.17.0
+    image: mqtt-dq:0.18.0
     depends_on: [mosquitto]
     restart: unless-stopped
     stop_grace_period: 60s

@@ -13,7 +13,7 @@
   <groupId>dev.mqttdq</groupId>
   <artifactId>mqtt-dq</artifactId>
   <!-- The only source of the version. CONTRIBUTING.md explains how to change it. -->
-  <version>0.17.0</version>
+  <version>0.18.0</version>
   <name>mqtt-dq</name>
   <description>MQTT bridges and message queues on disk, beside any MQTT broker</description>
   <!-- Empty, so that the packages do not inherit the home page of the parent. -->
@@ -29,7 +29,7 @@
   <properties>
     <java.version>17</java.version>
     <!-- Two builds of the same sources give the same jar. -->
-    <project.build.outputTimestamp>2027-01-08T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
     <start-class>dev.mqttdq.MqttDqApplication</start-class>
     <spring-cloud.version>2026.0.1</spring-cloud.version>
     <!-- Spring Boot manages 3.1.9, which has published advisories. Remove this line once it has caught up. -->

@@ -5,7 +5,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
 spec:
   maxUnavailable: 1
   # An unready pod must not block a node drain.

@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
 spec:
   type: ClusterIP
   clusterIP: None

@@ -7,4 +7,4 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: "0.17.0"
+    app.kubernetes.io/version: "0.18.0"

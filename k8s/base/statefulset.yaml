@@ -5,7 +5,7 @@ metadata:
   labels:
     app.kubernetes.io/name: mqtt-dq
     app.kubernetes.io/instance: mqtt-dq
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
 spec:
   replicas: 1
   serviceName: mqtt-dq-headless
@@ -34,7 +34,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: mqtt-dq
-          image: "mqtt-dq:0.17.0"
+          image: "mqtt-dq:0.18.0"
           imagePullPolicy: IfNotPresent
           args:
             - --mqtt-dq.config-file=/config/bridges.conf

@@ -8,7 +8,7 @@ resources:
 images:
   - name: mqtt-dq
     newName: registry.example.com/mqtt-dq
-    newTag: 0.17.0
+    newTag: 0.18.0
 configMapGenerator:
   - name: mqtt-dq
     behavior: replace

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public final class Releases {
 
-    /** The commits of versions 0.1.0 to 0.16.0. */
+    /** The commits of versions 0.1.0 to 0.17.0. */
     public static final List<String> ALL = List.of(
             "9966f4f",
             "a2d9aea",
@@ -28,7 +28,8 @@ public final class Releases {
             "8abb615a",
             "6bb7d018",
             "33cf3d2f",
-            "a3a22b82");
+            "a3a22b82",
+            "eda63feb");
 
     public static final String LATEST = ALL.get(ALL.size() - 1);
 
