@@ -89,7 +89,7 @@ class ImageIT {
                     .waitingFor(logging("names /srv/queue, but the messages are in /data"))
                     .start();
 
-            String move = documented("docs/install/upgrade-early-releases.md", "docker stop")
+            String move = documented("docs/install/upgrade.md", "docker stop")
                     .replace("docker ", "podman ")
                     .replaceFirst("mqtt-dq:[\\d.]+", image);
             run("podman rename \"$1\" mqtt-dq\n" + move, service.getContainerId());
