@@ -5,6 +5,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Ports;
 import dev.mqttdq.testkit.Reaction;
 import dev.mqttdq.testkit.ScriptedPeer;
 import java.nio.file.Path;
@@ -41,6 +42,31 @@ class LastStatusMessageIT {
                     .last()
                     .matches(last -> last.text().contains("offline"));
             assertThat(broker.received(DISCONNECT)).hasSize(acknowledged ? 1 : 0);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "remotes.cloud.server = MISTYPED, notify.at = [cloud]",
+                "remotes.hq.server = MISTYPED, notify.at = [hq]",
+                "remotes.cloud.server = SAME, notify { at = [cloud], topic = mistyped }"
+            })
+    void aMistypedEditLeavesTheSiteOfflineAtTheFormerBroker(String edit, @TempDir Path directory) {
+        try (ScriptedPeer broker = ScriptedPeer.started()) {
+            String same = '"' + broker.address() + '"';
+            String before = "remotes.cloud.server = " + same + ", notify { at = [cloud], topic = status }";
+            try (InProcessService service = InProcessService.start(directory, before)) {
+                broker.awaitReceived(PUBLISH, 1);
+
+                service.reconfigure("notify.topic = status, "
+                        + edit.replace("SAME", same).replace("MISTYPED", "\"127.0.0.1:" + Ports.free() + '"'));
+
+                broker.awaitReceived(DISCONNECT, 1);
+                assertThat(broker.received(PUBLISH))
+                        .noneMatch(status -> status.text().isEmpty())
+                        .anyMatch(status -> status.text().contains("offline"));
+            }
         }
     }
 }

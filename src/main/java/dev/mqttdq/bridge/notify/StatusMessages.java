@@ -132,7 +132,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
                 .toList();
     }
 
-    static Map<String, BrokerSettings> brokers(Configuration configuration) {
+    private static Map<String, BrokerSettings> brokers(Configuration configuration) {
         Map<String, BrokerSettings> brokers = new LinkedHashMap<>();
         configuration
                 .notifying()

@@ -23,6 +23,7 @@ import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.RemoteException.Reason;
 import dev.mqttdq.mqtt.packet.Will;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -45,6 +46,10 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
     private final byte[] offlineMessage;
     final Channel channel;
     private final String name;
+
+    /** The names of all brokers in {@code notify.at}. */
+    private final List<String> recipientNames;
+
     private final BrokerSettings broker;
     private final ClientRuntime runtime;
     private final SupervisedConnection supervisor;
@@ -86,6 +91,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
         this.offlineMessage = offlineMessage;
         this.channel = channel;
         this.name = name;
+        recipientNames = configuration.notifying().at();
         this.broker = broker;
         this.runtime = runtime;
         String node = configuration.nodeName();
@@ -217,12 +223,20 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
         }
     }
 
-    private boolean isRecipientIn(Configuration next) {
-        BrokerSettings successor = StatusMessages.brokers(next).get(name);
-        return successor != null && successor.server().equals(broker.server()) && topic.equals(channel.topic(next));
+    /**
+     * Whether the next configuration gives up this message on purpose. Another address, remote or status topic is no
+     * such case: it may be mistyped, and the site would then vanish from the fleet instead of being offline.
+     */
+    private boolean isWithdrawnBy(Configuration next) {
+        if (channel == Channel.STATE && !topic.equals(channel.topic(next))) {
+            return true;
+        }
+        List<String> nextRecipients = next.notifying().at();
+        boolean mayBeReplaced = !recipientNames.containsAll(nextRecipients);
+        return !nextRecipients.contains(name) && !mayBeReplaced;
     }
 
-    /** Publishes the offline status, or clears the retained status if the next configuration no longer reports here. */
+    /** Publishes the offline status, or clears the retained status if the next configuration withdraws it. */
     void sendLast(@Nullable Configuration next, Runnable finished) {
         PublishingConnection current = connection;
         connection = null;
@@ -231,7 +245,7 @@ final class StatusRecipient implements ConnectionListener<PublishingConnection> 
             finished.run();
             return;
         }
-        boolean offline = next == null || isRecipientIn(next);
+        boolean offline = next == null || !isWithdrawnBy(next);
         needsWill = offline && will != null;
         ending = true;
         if (reportTopic != null && next != null && !(offline && next.notifying().keepReport())) {
