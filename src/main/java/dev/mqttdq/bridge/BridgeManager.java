@@ -1,5 +1,6 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.bridge.names.RevertedRenames;
 import dev.mqttdq.bridge.OpenOrphans.Session;
 import dev.mqttdq.bridge.OpenOrphans.Wanted;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
@@ -66,6 +67,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     private final OrphanCopies copies;
     private final TopicMoves moves;
     private final MonthlyTraffic traffic;
+    private final RevertedRenames renames;
+
+    /** The followed configuration, with the {@code renamed_from} that {@link #renames} supplies. */
+    private volatile Configuration applied;
 
     /**
      * The warnings about the topic edits of the configuration that {@link #reserve} last received. Only the
@@ -91,15 +96,26 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         copies = new OrphanCopies(context);
         traffic = new MonthlyTraffic(
                 context.network().meters(),
+                () -> serversByRemote(configurations.current()),
                 context.engine().catalog(),
                 context.systemClock(),
                 context.nanoTime(),
                 context.network().platform().waiter());
-        moves = new TopicMoves(context, this::followed, this::isLeavingSource);
+        StoredSelections selections = new StoredSelections(context.engine().catalog());
+        renames = new RevertedRenames(
+                context.engine().bridgeLogs(),
+                bridge -> selections.history(bridge).map(SelectionHistory::inherited));
+        applied = renames.atStart(followed());
+        moves = new TopicMoves(context, () -> applied, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
-        addMissing(followed());
+        addMissing(applied);
         configurations.addListener(this);
+    }
+
+    private static Map<String, String> serversByRemote(Configuration configuration) {
+        return configuration.remotes().values().stream()
+                .collect(Collectors.toMap(BrokerSettings::name, BrokerSettings::server));
     }
 
     private boolean isLeavingSource(String name) {
@@ -123,7 +139,10 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     }
 
     @Override
-    protected void follow(Configuration before, Configuration now) {
+    protected void follow(Configuration writtenBefore, Configuration written) {
+        Configuration before = applied;
+        Configuration now = renames.afterReload(writtenBefore, before, written);
+        applied = now;
         copies.stop();
         openOrphans.stopDrains();
         openOrphans.closeNamed(orphan -> now.bridges().values().stream()

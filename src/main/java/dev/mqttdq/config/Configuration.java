@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,37 @@ public record Configuration(
 
     public Configuration with(List<Notice> said) {
         return Records.copy(Configuration.class, this, Map.of("notices", said));
+    }
+
+    /**
+     * This configuration with the renames that it takes back: if it replaces a renamed bridge of the earlier one by a
+     * bridge of the former name, that bridge is renamed from it.
+     */
+    public Configuration revertingRenamesOf(Configuration before) {
+        Configuration result = this;
+        for (BridgeSettings renamed : before.bridges.values()) {
+            String former = renamed.renamedFrom();
+            if (former != null && !before.bridges.containsKey(former)) {
+                result = result.withImpliedRename(renamed.name(), former);
+            }
+        }
+        return result;
+    }
+
+    /**
+     * This configuration as if one bridge had a {@code renamed_from}. It is unchanged if that bridge is absent, or if
+     * the file says something else about either name.
+     */
+    public Configuration withImpliedRename(String from, String to) {
+        BridgeSettings bridge = bridges.get(to);
+        boolean isTaken = bridges.values().stream()
+                .anyMatch(other -> from.equals(other.name()) || from.equals(other.renamedFrom()));
+        if (bridge == null || bridge.renamedFrom() != null || isTaken) {
+            return this;
+        }
+        Map<String, BridgeSettings> all = new TreeMap<>(bridges);
+        all.put(to, Records.copy(BridgeSettings.class, bridge, Map.of("renamedFrom", from)));
+        return Records.copy(Configuration.class, this, Map.of("bridges", Collections.unmodifiableMap(all)));
     }
 
     /** Whether both have the same values, ignoring notices and which values are set explicitly. */

@@ -2,6 +2,7 @@ package dev.mqttdq.fleet;
 
 import dev.mqttdq.bridge.notify.InstanceReport;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.binding.EffectiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationService;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -21,14 +22,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
@@ -38,7 +43,7 @@ import tools.jackson.databind.json.JsonMapper;
  * fleet reads it as {@link Report.Instance}.
  */
 @Component
-final class OwnReport implements InstanceReport {
+final class OwnReport implements InstanceReport, SmartInitializingSingleton {
 
     private final String id = UUID.randomUUID().toString().substring(0, 8);
     private final ConfigurationService configurations;
@@ -48,6 +53,9 @@ final class OwnReport implements InstanceReport {
     private final Supplier<Optional<String>> certificateProblem;
     private final BooleanSupplier refusesClients;
     private final MonthlyTraffic traffic;
+    private final LongSupplier orphanedMessages;
+    private final Supplier<List<RuntimeWarnings>> findWarnings;
+    private volatile List<RuntimeWarnings> warnings = List.of();
 
     @Autowired
     OwnReport(
@@ -57,6 +65,8 @@ final class OwnReport implements InstanceReport {
             Certificates certificates,
             Flows flows,
             MonthlyTraffic traffic,
+            OrphanBacklog orphans,
+            ObjectProvider<RuntimeWarnings> warnings,
             LongSupplier nanoTime) {
         this(
                 configurations,
@@ -65,7 +75,9 @@ final class OwnReport implements InstanceReport {
                 certificates::earliest,
                 certificates::problem,
                 () -> flows.listenerSources().bridgesMayMissMessages(nanoTime.getAsLong()),
-                traffic);
+                traffic,
+                orphans::messages,
+                () -> warnings.stream().toList());
     }
 
     OwnReport(
@@ -75,7 +87,11 @@ final class OwnReport implements InstanceReport {
             Supplier<Optional<Instant>> certificateExpiry,
             Supplier<Optional<String>> certificateProblem,
             BooleanSupplier refusesClients,
-            MonthlyTraffic traffic) {
+            MonthlyTraffic traffic,
+            LongSupplier orphanedMessages,
+            Supplier<List<RuntimeWarnings>> findWarnings) {
+        this.orphanedMessages = orphanedMessages;
+        this.findWarnings = findWarnings;
         this.traffic = traffic;
         this.refusesClients = refusesClients;
         this.certificateProblem = certificateProblem;
@@ -83,6 +99,12 @@ final class OwnReport implements InstanceReport {
         this.engine = engine;
         this.queues = queues;
         this.certificateExpiry = certificateExpiry;
+    }
+
+    /** The warnings cannot be injected, because the bean that publishes this report has warnings too. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        warnings = findWarnings.get();
     }
 
     /**
@@ -106,7 +128,19 @@ final class OwnReport implements InstanceReport {
                                 + queue.stats().problem()))
                 .or(configurations::nameQuestion)
                 .or(certificateProblem)
-                .orElse(refusesClients.getAsBoolean() ? "the listener refuses a client; see the site's status" : null);
+                .or(this::degradingWarning)
+                .orElse(null);
+    }
+
+    /** Does not quote the warning, which can name users and files, because other sites may read this report. */
+    private Optional<String> degradingWarning() {
+        if (refusesClients.getAsBoolean()) {
+            return Optional.of("the listener refuses a client; see the site's status");
+        }
+        return warnings.stream()
+                .filter(source -> source.degradesStatus() && !source.warnings().isEmpty())
+                .findFirst()
+                .map(source -> "a warning needs attention; see the site's status");
     }
 
     @Override
@@ -118,13 +152,18 @@ final class OwnReport implements InstanceReport {
         fields.put("config_hash", hash(active));
         freeBytes(active).ifPresent(bytes -> fields.put("free_bytes", bytes));
         certificateExpiry.get().map(Instant::toString).ifPresent(expiry -> fields.put("certificate_expiry", expiry));
-        List<QueueView> backlogs = queues.queues().stream()
-                .filter(queue -> !queue.definition().settings().holdsOutcomes())
+        List<QueueView> all = queues.queues();
+        List<QueueView> deadLetterQueues = deadLetterQueuesIn(all);
+        List<QueueView> backlogs = all.stream()
+                .filter(queue -> !queue.definition().settings().holdsOutcomes() && !deadLetterQueues.contains(queue))
                 .toList();
-        if (!backlogs.isEmpty()) {
+        if (!backlogs.isEmpty() || !deadLetterQueues.isEmpty()) {
             fields.put("queue_waiting", sum(backlogs, QueueStats::messages));
             fields.put("queue_drop", sum(backlogs, stats -> stats.dropped() + stats.expired()));
-            fields.put("queue_dead_letters", sum(backlogs, QueueStats::deadLetters));
+            fields.put(
+                    "queue_dead_letters",
+                    sum(backlogs, QueueStats::deadLetters)
+                            + sum(deadLetterQueues, stats -> stats.messages() + stats.deadLetters()));
         }
         backlogs.stream()
                 .filter(queue -> shouldKeepUp(queue.definition().settings()))
@@ -136,7 +175,26 @@ final class OwnReport implements InstanceReport {
         fields.put(
                 "link_bytes",
                 traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
+        long orphaned = orphanedMessages.getAsLong();
+        if (orphaned > 0) {
+            fields.put("orphaned", orphaned);
+        }
         return fields;
+    }
+
+    /** The queues that hold nothing but the dead letters of others, because they have no source. */
+    private List<QueueView> deadLetterQueuesIn(List<QueueView> all) {
+        Set<String> targets = all.stream()
+                .flatMap(
+                        queue -> Stream.ofNullable(queue.definition().settings().deadLetterQueue()))
+                .distinct()
+                .flatMap(name -> queues.settingsOf(name).stream())
+                .filter(target -> !target.hasSource())
+                .map(MessageQueueSettings::name)
+                .collect(Collectors.toSet());
+        return all.stream()
+                .filter(queue -> targets.contains(queue.definition().name()))
+                .toList();
     }
 
     private static long sum(List<QueueView> queues, ToLongFunction<QueueStats> count) {
@@ -152,11 +210,11 @@ final class OwnReport implements InstanceReport {
     }
 
     /**
-     * Hashes the configuration in the form that the API shows. That form reveals no secret, and leaves out the values
+     * Hashes the sections of the file in the form that the API shows. That form reveals no secret, and leaves out the values
      * that differ between sites with the same file, so such sites have the same hash.
      */
     static String hash(Configuration configuration) {
-        return ClientIdHash.of(JsonMapper.shared().writeValueAsString(EffectiveConfiguration.of(configuration)));
+        return ClientIdHash.of(JsonMapper.shared().writeValueAsString(EffectiveConfiguration.ofFile(configuration)));
     }
 
     private OptionalLong freeBytes(Configuration active) {

@@ -1,6 +1,8 @@
 package dev.mqttdq.fleet;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.message.Printable;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -17,8 +19,14 @@ import tools.jackson.databind.annotation.JsonNaming;
  * A site's report of its bridges. Its texts are untrusted, and bounded in length.
  *
  * @param time when the report was created, by the site's clock
+ * @param orphaned the messages in the queues of removed and disabled bridges, which nothing delivers
  */
-public record Report(Instant time, String version, List<Bridge> bridges, Instance instance) {
+public record Report(
+        Instant time,
+        String version,
+        List<Bridge> bridges,
+        Instance instance,
+        @JsonSetter(nulls = Nulls.AS_EMPTY) long orphaned) {
 
     private static final int MAX_BRIDGES = 1_000;
 
@@ -41,12 +49,17 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
         instance = Objects.requireNonNullElse(instance, Instance.UNKNOWN);
     }
 
+    /** The report of a site without orphaned messages. */
+    public Report(Instant time, String version, List<Bridge> bridges, Instance instance) {
+        this(time, version, bridges, instance, 0);
+    }
+
     /**
      * The reporting process. Each field is null if the site does not report it.
      *
      * @param id the ID of the process, which changes with each start
      * @param problem why its status is degraded, apart from its bridges
-     * @param configHash a hash that is equal for sites with equal bridges, remotes and queues
+     * @param configHash a hash that is equal for sites with the same configuration file
      * @param freeBytes the free space on its fullest volume
      * @param certificateExpiry the earliest expiry among its certificates
      * @param queueWaiting the backlog of its message queues
@@ -115,7 +128,12 @@ public record Report(Instant time, String version, List<Bridge> bridges, Instanc
         if (all.stream().map(Bridge::name).distinct().count() < all.size()) {
             throw new IllegalArgumentException("two bridges have the same name");
         }
-        return new Report(time(message, "time", TIME), text(message, "version"), all, instance(message));
+        return new Report(
+                time(message, "time", TIME),
+                text(message, "version"),
+                all,
+                instance(message),
+                count(message, "orphaned"));
     }
 
     private static Instance instance(JsonNode message) {

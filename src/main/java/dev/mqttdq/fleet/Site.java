@@ -49,7 +49,7 @@ public record Site(
         STALE,
         /** The site needs attention; {@link Site#reason} says why. */
         DEGRADED,
-        /** The site is ok, but a bridge or queue has an old backlog. */
+        /** The site is ok, but a bridge or queue has an old backlog, or an orphaned queue has messages. */
         BEHIND,
         OK
     }
@@ -144,8 +144,23 @@ public record Site(
         return sum(Report.Bridge::deadLetters) + queues().deadLetters();
     }
 
-    /** Names the bridge or queue with the oldest backlog; null unless that is old enough for {@link Status#BEHIND}. */
+    /** The reasons for the status {@link Status#BEHIND}; null if there is none. */
     public @Nullable String behind() {
+        String old = oldBacklog();
+        long orphaned = orphaned();
+        if (orphaned == 0) {
+            return old;
+        }
+        String stranded = orphaned == 1 ? "1 message in an orphaned queue" : orphaned + " messages in orphaned queues";
+        return old == null ? stranded : stranded + "; " + old;
+    }
+
+    private long orphaned() {
+        return report == null ? 0 : report.orphaned();
+    }
+
+    /** Names the bridge or queue with the oldest backlog; null unless that is older than {@link #BEHIND}. */
+    private @Nullable String oldBacklog() {
         long oldest = oldestAgeMs();
         if (oldest <= BEHIND.toMillis()) {
             return null;
@@ -161,9 +176,10 @@ public record Site(
         return queue + " has an old backlog";
     }
 
-    /** The backlog of its bridges and message queues. */
+    /** The backlog of its bridges, message queues and orphaned queues. */
     public long waiting() {
         return sum(Report.Bridge::waiting)
+                + orphaned()
                 + Objects.requireNonNullElse(instance().queueWaiting(), 0L);
     }
 

@@ -34,9 +34,9 @@ final class SiteStore {
 
     /**
      * Version 2 adds each report's {@code instance}, and {@code name_shared}; 3 adds {@code queue_waiting}; 4 adds
-     * {@code queue_oldest_age_ms} and {@code link_bytes}; 5 adds {@code queues}.
+     * {@code queue_oldest_age_ms} and {@code link_bytes}; 5 adds {@code queues}; 6 adds {@code orphaned}.
      */
-    private static final int VERSION = 5;
+    private static final int VERSION = 6;
 
     private static final int PARTS = 8;
 

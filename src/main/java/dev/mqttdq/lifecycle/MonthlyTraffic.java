@@ -1,6 +1,7 @@
 package dev.mqttdq.lifecycle;
 
 import dev.mqttdq.loop.Waiter;
+import dev.mqttdq.mqtt.ClientIdHash;
 import dev.mqttdq.mqtt.LinkMeters;
 import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.Catalog;
@@ -14,9 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,14 +29,21 @@ import org.springframework.scheduling.annotation.Scheduled;
 /**
  * The bytes that the link to each remote has carried in each UTC month, across restarts. To reduce the wear on flash
  * storage, they are saved only when they have grown by one percent, once an hour, and at the stop. Each save adds to
- * the stored totals, so instances that share a catalog count together. Thread-safe; reading never waits for a save.
+ * the stored totals, so instances that share a catalog count together. The bytes of a remote that is no longer
+ * configured count for a remote with the same server, so that a rename keeps them. Thread-safe; reading never waits for
+ * a save.
  */
 public final class MonthlyTraffic implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(MonthlyTraffic.class);
 
     private static final String KEY = "link-bytes.properties";
-    private static final int VERSION = 1;
+
+    /** Version 2 adds the servers. */
+    private static final int VERSION = 2;
+
+    /** Followed by a remote's name, the key of the hash of its server. */
+    private static final String SERVER = "server.";
 
     /**
      * The number of months that are stored. Only two are shown, but more are kept so that entries from a wrong system
@@ -58,6 +69,11 @@ public final class MonthlyTraffic implements AutoCloseable {
     private record Save(Map<String, Long> bytes, CompletableFuture<Void> result) {}
 
     private final LinkMeters meters;
+    private final Supplier<Map<String, String>> configuredServers;
+
+    /** The hash of the last known server of each remote, also of removed ones. */
+    private final Map<String, String> servers = new ConcurrentHashMap<>();
+
     private final Catalog catalog;
     private final InstantSource clock;
     private final LongSupplier nanoTime;
@@ -69,15 +85,23 @@ public final class MonthlyTraffic implements AutoCloseable {
     private long revision;
     private boolean failing;
 
+    /** @param configuredServers the server of each configured remote, by its name */
     public MonthlyTraffic(
-            LinkMeters meters, Catalog catalog, InstantSource clock, LongSupplier nanoTime, Waiter waiter) {
+            LinkMeters meters,
+            Supplier<Map<String, String>> configuredServers,
+            Catalog catalog,
+            InstantSource clock,
+            LongSupplier nanoTime,
+            Waiter waiter) {
         this.waiter = waiter;
         this.meters = meters;
+        this.configuredServers = configuredServers;
         this.catalog = catalog;
         this.clock = clock;
         this.nanoTime = nanoTime;
         savedAtNanos = nanoTime.getAsLong();
         totals = new Totals(load(), Map.of(), Map.of());
+        noteServers();
     }
 
     /** The bytes of the current month, by remote. */
@@ -96,13 +120,35 @@ public final class MonthlyTraffic implements AutoCloseable {
     private Map<String, Long> of(YearMonth month) {
         Totals now = withReadings(totals);
         String prefix = month + "/";
+        SortedMap<String, String> configured = noteServers();
         Map<String, Long> byRemote = new TreeMap<>();
         sum(now.stored, now.unsaved, 1).forEach((key, bytes) -> {
             if (key.startsWith(prefix)) {
-                byRemote.put(key.substring(prefix.length()), bytes);
+                byRemote.merge(currentName(key.substring(prefix.length()), configured), bytes, Long::sum);
             }
         });
         return byRemote;
+    }
+
+    /** Remembers the servers of the configured remotes, and returns their hashes. */
+    private SortedMap<String, String> noteServers() {
+        SortedMap<String, String> configured = new TreeMap<>(configuredServers.get());
+        // Keep only a hash, because an address may come from a secret variable.
+        configured.replaceAll((remote, server) -> ClientIdHash.of(server));
+        servers.putAll(configured);
+        return configured;
+    }
+
+    private String currentName(String remote, SortedMap<String, String> configured) {
+        if (configured.containsKey(remote)) {
+            return remote;
+        }
+        String server = servers.get(remote);
+        return configured.entrySet().stream()
+                .filter(other -> other.getValue().equals(server))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse(remote);
     }
 
     private Totals withReadings(Totals before) {
@@ -124,6 +170,7 @@ public final class MonthlyTraffic implements AutoCloseable {
     /** Assigns the latest bytes to their month, and saves them if that is due. */
     @Scheduled(fixedRate = 10_000)
     synchronized void update() {
+        noteServers();
         totals = withReadings(totals);
         if (pending == null && isSaveDue()) {
             beginSave();
@@ -189,6 +236,8 @@ public final class MonthlyTraffic implements AutoCloseable {
             String value = stored.getProperty(key);
             if (key.contains("/") && value.matches("\\d{1,18}")) {
                 bytes.put(key, Long.parseLong(value));
+            } else if (key.startsWith(SERVER)) {
+                servers.putIfAbsent(key.substring(SERVER.length()), value);
             }
         }
         return bytes;
@@ -206,6 +255,11 @@ public final class MonthlyTraffic implements AutoCloseable {
         bytes.forEach((key, count) -> {
             if (newest.contains(monthOf(key)) || monthOf(key).equals(current)) {
                 stored.setProperty(key, Long.toString(count));
+                String remote = key.substring(key.indexOf('/') + 1);
+                String server = servers.get(remote);
+                if (server != null) {
+                    stored.setProperty(SERVER + remote, server);
+                }
             }
         });
         return new VersionedProperties(VERSION, stored).encode();

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,15 @@ class OwnReportTest {
     }
 
     @Test
+    void theHashFollowsEverySectionOfTheFile() throws IOException {
+        String first = read(site("a", FILE)).configHash();
+
+        assertThat(read(site("b", FILE + "local.server = \"127.0.0.1:3\"")).configHash())
+                .isNotEqualTo(first);
+        assertThat(read(site("c", FILE + "notify.at = [cloud]")).configHash()).isNotEqualTo(first);
+    }
+
+    @Test
     void reportsARejectedConfigurationWithTheActiveHash() throws IOException {
         OwnReport site = site("a", FILE);
         Report.Instance before = read(site);
@@ -88,7 +98,14 @@ class OwnReportTest {
                 Optional::empty,
                 () -> false,
                 new MonthlyTraffic(
-                        new LinkMeters(), engine.catalog(), InstantSource.system(), System::nanoTime, Waiter.BLOCKING));
+                        new LinkMeters(),
+                        Map::of,
+                        engine.catalog(),
+                        InstantSource.system(),
+                        System::nanoTime,
+                        Waiter.BLOCKING),
+                () -> 0,
+                List::of);
     }
 
     /** As headquarters reads it. */

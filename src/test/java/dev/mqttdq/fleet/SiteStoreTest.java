@@ -135,6 +135,20 @@ class SiteStoreTest {
                         new Report.Queues(3, 2, "jobs"), site -> site.instance().queues());
     }
 
+    @Test
+    void readsFormatSix() throws IOException {
+        Path fleet = Files.createDirectory(directory.resolve("fleet"));
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(fleet.resolve("sites-3.json.gz")))) {
+            out.write("""
+                    {"version":6,"origin":"cloud s/+","sites":[{"name":"c","online":true,"last_contact":"2026-01-15T10:00:00Z",
+                    "name_shared":false,"report":{"time":"2026-01-15T10:00:00Z","version":"0.18.0","bridges":[],"instance":{"id":"1f"},
+                    "orphaned":4}}]}
+                    """.getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(store("cloud s/+").load()).singleElement().returns(4L, Site::waiting);
+    }
+
     private SiteStore store(String origin) {
         return new SiteStore(new DiskCatalog(directory), origin);
     }

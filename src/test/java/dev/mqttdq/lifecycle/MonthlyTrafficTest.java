@@ -25,10 +25,12 @@ class MonthlyTrafficTest {
     private LinkMeters meters;
     private Instant now = Instant.parse("2027-01-30T12:00:00Z");
     private long nanos;
+    private Map<String, String> servers = Map.of("cloud", "a:1883");
 
     private MonthlyTraffic start() {
         meters = new LinkMeters();
-        return new MonthlyTraffic(meters, new DiskCatalog(directory), () -> now, () -> nanos, Waiter.BLOCKING);
+        return new MonthlyTraffic(
+                meters, () -> servers, new DiskCatalog(directory), () -> now, () -> nanos, Waiter.BLOCKING);
     }
 
     private void carry(MonthlyTraffic traffic, long bytes, Duration time) {
@@ -48,6 +50,29 @@ class MonthlyTrafficTest {
         meters.of("cloud").add(7);
 
         assertThat(traffic.thisMonth()).isEqualTo(Map.of("cloud", 507L));
+    }
+
+    @Test
+    void aRenamedRemoteKeepsItsBytes() {
+        try (MonthlyTraffic traffic = start()) {
+            meters.of("cloud").add(500);
+            servers = Map.of("hq", "a:1883", "other", "b:1883");
+            meters.of("hq").add(7);
+            assertThat(traffic.thisMonth()).isEqualTo(Map.of("hq", 507L));
+        }
+        servers = Map.of("center", "a:1883");
+
+        assertThat(start().thisMonth()).isEqualTo(Map.of("center", 507L));
+    }
+
+    @Test
+    void aRemoteWithAnotherServerTakesNoBytesOver() {
+        MonthlyTraffic traffic = start();
+        meters.of("cloud").add(500);
+
+        servers = Map.of("other", "b:1883");
+
+        assertThat(traffic.thisMonth()).isEqualTo(Map.of("cloud", 500L));
     }
 
     @Test
@@ -91,6 +116,14 @@ class MonthlyTrafficTest {
                 .as("writes beside a day of three messages a second")
                 .hasSizeLessThan(110);
         assertThat(start().thisMonth().get("cloud")).isGreaterThan(8_640L * 3_000 * 98 / 100);
+    }
+
+    @Test
+    void readsFormatTwo() throws IOException {
+        Files.writeString(
+                directory.resolve("link-bytes.properties"), "#version=2\n2027-01/old=1234\nserver.old=737d2366\n");
+
+        assertThat(start().thisMonth()).isEqualTo(Map.of("cloud", 1234L));
     }
 
     @Test

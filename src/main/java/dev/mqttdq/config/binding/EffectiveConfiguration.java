@@ -77,6 +77,16 @@ public final class EffectiveConfiguration {
         return tree;
     }
 
+    /** Like {@link #of(Configuration)}, but with every section that a file can have. */
+    public static Map<String, Object> ofFile(Configuration configuration) {
+        return new EffectiveConfiguration(
+                        configuration.dataDir(),
+                        configuration.variables(),
+                        configuration.templates(),
+                        configuration.implied())
+                .tree(Settings.OF_FILE, configuration, "");
+    }
+
     /** All sections, with the derived defaults too. For comparing, not for writing back. */
     public static Map<String, Object> resolved(Configuration configuration) {
         return sections(configuration, null);

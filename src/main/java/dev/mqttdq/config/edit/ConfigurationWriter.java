@@ -430,8 +430,9 @@ public final class ConfigurationWriter {
         Configuration next = load(candidate.text());
         ConfigurationDiff diff = ConfigurationDiff.between(service.current(), next);
         Map<String, String> renamed = new TreeMap<>();
+        Configuration withRenames = next.revertingRenamesOf(service.current());
         for (String name : diff.bridges(Kind.ADDED)) {
-            BridgeSettings bridge = Objects.requireNonNull(next.bridges().get(name));
+            BridgeSettings bridge = Objects.requireNonNull(withRenames.bridges().get(name));
             String former = bridge.renamedFrom();
             if (former != null && diff.bridges().get(former) == Kind.REMOVED) {
                 // A bridge that this change also disables leaves its backlog behind, under the former name.

@@ -326,9 +326,10 @@ public final class ConfigurationService
      */
     public <T> T withResources(Configuration candidate, Supplier<T> action) {
         InvalidConfigurationException.throwIfAny(loader.resources().introduced(current(), candidate));
+        Configuration withRenames = candidate.revertingRenamesOf(current());
         try {
             InvalidConfigurationException.throwIfAny(properties.listeners().stream()
-                    .flatMap(listener -> listener.reserve(current(), candidate).stream())
+                    .flatMap(listener -> listener.reserve(current(), withRenames).stream())
                     .toList());
             return action.get();
         } finally {

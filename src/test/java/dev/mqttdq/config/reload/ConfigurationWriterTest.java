@@ -362,6 +362,17 @@ class ConfigurationWriterTest {
     }
 
     @Test
+    void restoringTheVersionBeforeARenameIsARename() {
+        String common = "remotes.r.server = far\n";
+        Fixture fixture = start("c.conf", common + "bridges.b { renamed_from = a, remote = r, filter_topic = t }");
+
+        ConfigurationWriter.Change change = fixture.writer.write(
+                common + "bridges.a { remote = r, filter_topic = t }", HOCON, Optional.empty(), Mode.RESTORE);
+
+        assertThat(change.renamed()).isEqualTo(Map.of("a", "b"));
+    }
+
+    @Test
     void theEmptyFirstVersionCanBeComparedAndRestored() {
         Fixture fixture = start("c.conf", PRESENT);
 
