@@ -1,10 +1,13 @@
 package dev.mqttdq.bridge;
 
-import dev.mqttdq.bridge.names.RevertedRenames;
 import dev.mqttdq.bridge.OpenOrphans.Session;
 import dev.mqttdq.bridge.OpenOrphans.Wanted;
+import dev.mqttdq.bridge.names.InheritedBacklog;
+import dev.mqttdq.bridge.names.RevertedRenames;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.NameChange;
+import dev.mqttdq.config.NameChange.Answer;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.ConfigurationDiff;
@@ -62,6 +65,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     private static final Logger log = LoggerFactory.getLogger(BridgeManager.class);
 
+    private final ActiveConfiguration configurations;
     private final BridgeContext context;
     private final OpenOrphans openOrphans;
     private final OrphanCopies copies;
@@ -91,6 +95,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
                 context.messageClock(),
                 context.network(),
                 times);
+        this.configurations = configurations;
         this.context = context;
         openOrphans = new OpenOrphans(context, this::reconcileSoon);
         copies = new OrphanCopies(context);
@@ -109,7 +114,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         moves = new TopicMoves(context, () -> applied, this::isLeavingSource);
         context.sessions().callbacks().findMovesWith(moves::begin);
         // Registered before startup, so that the API never shows an incomplete list.
-        addMissing(applied);
+        addMissing(applied, true);
         configurations.addListener(this);
     }
 
@@ -122,10 +127,13 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return remains().stream().anyMatch(progress -> progress.name().equals(name));
     }
 
-    private void addMissing(Configuration configuration) {
+    private void addMissing(Configuration configuration, boolean atStart) {
         for (String name : configuration.bridges().keySet()) {
             if (!all().containsKey(name)) {
-                add(new ManagedBridge(name, configuration, context, openOrphans, this::isStillOpen, this::isCoupled));
+                InheritedBacklog inherited =
+                        new InheritedBacklog(name, context.engine().catalog(), configurations, atStart);
+                add(new ManagedBridge(
+                        name, configuration, context, openOrphans, inherited, this::isStillOpen, this::isCoupled));
             }
         }
     }
@@ -171,7 +179,7 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         all().values().stream()
                 .filter(bridge -> !replaced.contains(bridge))
                 .forEach(bridge -> moves.recordNeighbours(bridge.settings()));
-        addMissing(now);
+        addMissing(now, false);
     }
 
     /** Returns the bridges whose connectors have stopped. The others need a full rebuild. */
@@ -336,12 +344,43 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
         return super.hasWork() || copies.isNeeded();
     }
 
+    @Override
+    protected boolean tidy() {
+        boolean expired = expireCopies();
+        return followNameChange() && expired;
+    }
+
+    /** Applies the answer to a change of the node name. Returns false while a bridge still waits for it. */
+    private boolean followNameChange() {
+        NameChange change = configurations.nameChange();
+        if (change == null) {
+            return true;
+        }
+        boolean complete = true;
+        for (ManagedBridge bridge : all().values()) {
+            try {
+                if (bridge.hasInheritedBacklog() && change.answer() == Answer.COPIED) {
+                    bridge.leaveInheritedBacklog();
+                } else if (bridge.hasInheritedBacklog() && change.answer() == Answer.RENAMED) {
+                    // The bridge takes its queue back when it opens again.
+                    end(List.of(bridge));
+                    copies.stop();
+                }
+                // Nothing announces the answer, so poll for it.
+                complete &= !bridge.mayAwaitAnswer();
+            } catch (StorageException e) {
+                log.warn("{}: cannot apply the answer to the new node name: {}; retrying", bridge, e.getMessage());
+                complete = false;
+            }
+        }
+        return complete;
+    }
+
     /**
      * Lets the copies of delivered messages in orphaned queues expire, except in the queues that a renamed bridge
      * adopts.
      */
-    @Override
-    protected boolean tidy() {
+    private boolean expireCopies() {
         if (!context.mayPurge().getAsBoolean() || !isAgreed() || !copies.isNeeded()) {
             return true;
         }

@@ -1,9 +1,11 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.bridge.names.InheritedBacklog;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.Trend;
 import dev.mqttdq.config.Configuration;
+import dev.mqttdq.config.NameChange.Answer;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.flow.FlowStats;
@@ -11,6 +13,7 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.LocalSubscription.Instance;
 import dev.mqttdq.ingress.session.stored.Selection;
 import dev.mqttdq.ingress.session.stored.SessionStore;
+import dev.mqttdq.lifecycle.ClosedQueue;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.ManagedUnit;
 import dev.mqttdq.lifecycle.StoredCounters;
@@ -27,6 +30,7 @@ import dev.mqttdq.store.engine.Engine;
 import dev.mqttdq.store.engine.OrphanQueue;
 import dev.mqttdq.store.engine.Ownership;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -58,6 +62,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     private volatile LogId directory;
     private final StoredPause pause;
     private final StoredCounters storedCounters;
+    private final InheritedBacklog inherited;
     private volatile @Nullable LastKnown lastKnown;
 
     private record LastKnown(BridgeSnapshot snapshot, long atNanos) {}
@@ -73,11 +78,13 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             Configuration configuration,
             BridgeContext context,
             OpenOrphans orphans,
+            InheritedBacklog inherited,
             Predicate<LogId> ending,
             Predicate<BridgeSettings> coupled) {
         this.coupled = coupled;
         this.name = name;
         this.orphans = orphans;
+        this.inherited = inherited;
         this.ending = ending;
         this.configuration = configuration;
         this.context = context;
@@ -355,6 +362,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     protected CompletableFuture<BridgePartitions> open() {
         context.engine().bridgeLogs().register(directory, name);
         takeOver(settings().renamedFrom());
+        settleInheritedBacklog();
         if (!context.engine().bridgeLogs().holdsQueue(directory)) {
             counters.startedEmpty();
         }
@@ -363,6 +371,90 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         OrphanCopies.savePeriod(settings(), context.engine().catalog());
         missingCopies.opening(settings(), directory);
         return BridgePartitions.open(settings(), directory, context, counters.queue());
+    }
+
+    /** Sets aside the backlog of a former node name, or acts on the operator's answer; see {@link InheritedBacklog}. */
+    private void settleInheritedBacklog() {
+        BridgeLogs logs = context.engine().bridgeLogs();
+        if (inherited.isInDoubt(settings(), configuration) && logs.holdsQueue(directory)) {
+            setAsideInheritedBacklog();
+        }
+        inherited.examined();
+        String queue = inherited.queue();
+        if (queue == null || inherited.answer() == Answer.PENDING) {
+            return;
+        }
+        if (inherited.answer() == Answer.RENAMED) {
+            takeBack(queue);
+        }
+        leaveInheritedBacklog();
+    }
+
+    private void setAsideInheritedBacklog() {
+        ClosedQueue closed = BridgePartitions.closed(name, directory, context);
+        long backlog = closed.backlog();
+        if (backlog == 0) {
+            return;
+        }
+        Instant now = context.systemClock().instant();
+        String orphan = closed.unusedName(now);
+        BridgeLogs logs = context.engine().bridgeLogs();
+        pause.set(InheritedBacklog.pause(now));
+        OrphanCopies.copyPeriod(name, orphan, context.engine().catalog());
+        inherited.record(orphan);
+        try {
+            missingCopies.purging(() -> logs.setAside(directory, orphan));
+        } catch (StorageException e) {
+            if (logs.holdsQueue(directory)) {
+                // Otherwise the next attempt would take the queue for one that is set aside already.
+                inherited.forget();
+            }
+            throw e;
+        }
+        logs.register(directory, name);
+        log.warn(
+                "{}: paused, because its {} queued messages are from a former node name, and may be another site's;"
+                        + " they wait in the orphaned queue {} until you run 'mqtt-dq site renamed' or 'mqtt-dq site copied'",
+                this,
+                backlog,
+                orphan);
+    }
+
+    private void takeBack(String orphan) {
+        BridgeLogs logs = context.engine().bridgeLogs();
+        orphans.closeNamed(orphan::equals);
+        LogId queue = logs.find(orphan).orElse(null);
+        if (queue == null) {
+            return;
+        }
+        if (ending.test(queue)) {
+            throw new StorageException(StorageException.Kind.LOCKED, "the queue '" + orphan + "' is still closing");
+        }
+        if (InheritedBacklog.hasCaused(pause.get())) {
+            // It has sent nothing since, so the older messages can keep their retain flag.
+            counters.startedEmpty();
+        }
+        logs.adopt(directory, queue);
+        log.info("{}: took back the backlog of the former node name", this);
+    }
+
+    /** Whether it has set a backlog aside because of a new node name, and has not acted on the answer yet. */
+    boolean hasInheritedBacklog() {
+        return isWanted() && inherited.queue() != null;
+    }
+
+    /** Whether it has such a backlog, or may set one aside when it opens. */
+    boolean mayAwaitAnswer() {
+        return hasInheritedBacklog() || (isWanted() && inherited.isInDoubt(settings(), configuration));
+    }
+
+    /** Resumes delivery, and leaves whatever is still set aside as an orphan. */
+    void leaveInheritedBacklog() {
+        storedPause().load();
+        if (InheritedBacklog.hasCaused(pause.get())) {
+            pause(null);
+        }
+        inherited.forget();
     }
 
     /** Adopts the queue stored under its former name, if there is one. */

@@ -22,7 +22,9 @@ final class SiteCommand {
         this.terminal = terminal;
     }
 
-    @Command(name = "renamed", description = "The former name is retired: drain and end its broker sessions.")
+    @Command(
+            name = "renamed",
+            description = "The former name is retired: send its backlog, and drain and end its broker sessions.")
     void renamed(@Mixin ServiceClient.Address address) {
         answer(
                 address.client(terminal),
@@ -30,7 +32,9 @@ final class SiteCommand {
                 "%s takes over the broker sessions of %s. If a fleet lists the former name, remove it with 'fleet --remove'.");
     }
 
-    @Command(name = "copied", description = "The original site still exists: leave its broker sessions to it.")
+    @Command(
+            name = "copied",
+            description = "The original site still exists: leave its backlog and its broker sessions to it.")
     void copied(@Mixin ServiceClient.Address address) {
         ServiceClient service = address.client(terminal);
         answer(service, "copied", "%s is a site of its own, and leaves the broker sessions of %s alone.");
@@ -73,7 +77,8 @@ final class SiteCommand {
             terminal.table(List.of("STORED IN", "MESSAGES"), rows.stream());
             terminal.out().print("""
 
-                    Messages from before the copy belong to the original, and this site delivers them too. To remove them:
+                    Messages from before the copy belong to the original. Those in orphaned queues are not delivered; delete these
+                    queues in the web UI. This site delivers any others too. To remove them:
                       1. Run 'mqtt-dq pause NAME' and 'mqtt-dq messages export NAME > backup.jsonl', with --queue for a queue.
                       2. In the web UI, delete the messages that are older than the copy. Newer ones are this site's own.
                       3. Run 'mqtt-dq resume NAME'.

@@ -56,6 +56,14 @@ public final class ClosedQueue {
         return count(logs.layout(root).all());
     }
 
+    /** The number of messages that wait for their delivery. */
+    public long backlog() {
+        BridgeLogs.Layout layout = logs.layout(root);
+        return count(Stream.concat(Stream.of(layout.current()), layout.earlier().stream())
+                .flatMap(List::stream)
+                .toList());
+    }
+
     public long copies() {
         return count(List.of(logs.delivered(root)));
     }
@@ -77,11 +85,8 @@ public final class ClosedQueue {
             logs.delete(root);
             return;
         }
-        BridgeLogs.Layout layout = logs.layout(root);
-        long queued = count(Stream.concat(Stream.of(layout.current()), layout.earlier().stream())
-                .flatMap(List::stream)
-                .toList());
-        long deadLetters = count(List.of(layout.deadLetters()));
+        long queued = backlog();
+        long deadLetters = count(List.of(logs.layout(root).deadLetters()));
         boolean hasMessages = queued + deadLetters > 0;
         if (!hasMessages && !hasSession && copies() == 0 && !unreadable) {
             logs.delete(root);
@@ -103,7 +108,8 @@ public final class ClosedQueue {
                 name);
     }
 
-    private String unusedName(Instant now) {
+    /** A name under which the queue can be set aside. */
+    public String unusedName(Instant now) {
         Instant when = now;
         while (logs.find(OrphanQueue.nameOfDisabled(bridge, when)).isPresent()) {
             when = when.plusSeconds(1);

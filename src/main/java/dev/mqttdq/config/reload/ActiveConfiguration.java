@@ -17,6 +17,11 @@ public interface ActiveConfiguration {
         return null;
     }
 
+    /** Whether the node name has changed at this start, so that all stored messages are from the former name. */
+    default boolean isNodeNameNew() {
+        return false;
+    }
+
     /**
      * Whether all sources have been read and accepted. Until then, nothing may be removed for being disabled in the
      * configuration or absent from it.

@@ -109,6 +109,7 @@ public final class ConfigurationService
         loaded.notes().forEach(note -> log.info("Note: {}", note));
         loaded.resolvedServers().forEach(log::info);
         properties.updateNameChange(loader.site().change());
+        properties.setNodeNameNew(loader.site().isNameNew());
         warnings().forEach(log::warn);
         // After a start from the last good version, the configuration does not count as complete. That version lacks
         // the operator's latest changes, so nothing may be removed for being absent from it.

@@ -37,6 +37,7 @@ public final class MqttDqProperties implements ActiveConfiguration {
 
     private volatile ConfigurationState state;
     private volatile @Nullable NameChange nameChange;
+    private volatile boolean nodeNameNew;
     private @Nullable View view;
 
     /** @param values the tree's leaves, by property name */
@@ -90,6 +91,15 @@ public final class MqttDqProperties implements ActiveConfiguration {
     @Override
     public @Nullable NameChange nameChange() {
         return nameChange;
+    }
+
+    @Override
+    public boolean isNodeNameNew() {
+        return nodeNameNew;
+    }
+
+    void setNodeNameNew(boolean isNew) {
+        nodeNameNew = isNew;
     }
 
     void updateNameChange(@Nullable NameChange next) {

@@ -37,6 +37,7 @@ public final class SiteIdentity {
     private final SiteId id;
     private final Use use;
     private final Supplier<HostName> hostName;
+    private final boolean isNameNew;
     private Stored state;
 
     /** How the data directory is used. */
@@ -81,6 +82,12 @@ public final class SiteIdentity {
             HostName host = hostName.get();
             state = next(last, nameFor(host, last), host.name());
         }
+        isNameNew = last != null && !last.name().equals(state.name());
+    }
+
+    /** Whether this is the first start under the present name, in a data directory that had another. */
+    public boolean isNameNew() {
+        return isNameNew;
     }
 
     /**
