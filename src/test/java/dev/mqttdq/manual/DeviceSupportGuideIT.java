@@ -27,7 +27,7 @@ class DeviceSupportGuideIT {
         int port = Ports.free();
         int apiPort = Ports.free();
         ManualPage guide = withPort("docs/queues/device-commands.md", port);
-        ManualPage page = withPort("docs/queues/supporting-a-device.md", port);
+        ManualPage page = guide.section("Supporting a device");
         List<String> steps = page.blocks("sh");
         assertThat(steps).hasSize(6);
         Map<String, String> environment = Map.of(

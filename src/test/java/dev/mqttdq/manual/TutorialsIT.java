@@ -17,6 +17,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -251,7 +252,8 @@ class TutorialsIT {
                 UserShell shell = shell()) {
             ports.put("1883", broker.port());
             ManualPage page = withFreePorts("docs/queues/device-commands.md");
-            List<String> steps = page.blocks("sh");
+            List<String> steps = new ArrayList<>(page.section("Store commands").blocks("sh"));
+            steps.addAll(page.section("Running a command at most once").blocks("sh"));
             assertThat(steps).hasSize(5);
             Files.writeString(directory.resolve("pump.c"), page.blocks("c").get(0));
             Files.writeString(
@@ -283,7 +285,8 @@ class TutorialsIT {
             String devices = withFreePorts("docs/queues/device-commands.md")
                     .blocks("hocon")
                     .get(0);
-            ManualPage page = withFreePorts("docs/queues/sending-commands.md");
+            ManualPage page =
+                    withFreePorts("docs/queues/device-commands.md").section("Sending commands from an application");
             List<String> steps = page.blocks("sh");
             assertThat(steps).hasSize(4);
             Files.writeString(
