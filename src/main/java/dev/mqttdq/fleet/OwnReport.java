@@ -210,7 +210,7 @@ final class OwnReport implements InstanceReport, SmartInitializingSingleton {
     }
 
     /**
-     * Hashes the sections of the file in the form that the API shows. That form reveals no secret, and leaves out the values
+     * Hashes the file's sections in the form that the API shows. That form reveals no secret, and leaves out the values
      * that differ between sites with the same file, so such sites have the same hash.
      */
     static String hash(Configuration configuration) {
