@@ -201,6 +201,19 @@ class SubscriberWaitScenariosTest {
     }
 
     @Test
+    void aWaitHasSucceededAlsoIfItsSubscriberReturnsAfterTheLastProbe() {
+        deliverAndLoseTheRemote(PLAIN + "remotes.cloud.max_reconnect_delay_s = 1", "a/1");
+        publish("a/1", 10);
+        returnFor(118);
+        subscribed = topic -> true;
+        site.run(ofSeconds(30));
+
+        loseTheRemote();
+
+        assertThatABacklogWaits();
+    }
+
+    @Test
     void aSubscriberThatLeavesJustBeforeItsBrokerGetsTheRestOfAWholeWait() {
         deliverAndLoseTheRemote(PLAIN, "a/1");
         subscribed = topic -> true;

@@ -56,7 +56,7 @@ public final class SubscriberWait {
     /**
      * Call it periodically while connected.
      *
-     * @param unsuccessful whether messages wait for a subscriber, or have waited until the end of this period
+     * @param unsuccessful whether messages wait for a subscriber, or have found none at the end of this period
      */
     public void advance(boolean unsuccessful, long nowNanos) {
         long step = nowNanos - countedAtNanos;

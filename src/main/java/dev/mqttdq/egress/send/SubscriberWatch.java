@@ -66,6 +66,12 @@ final class SubscriberWatch {
     /** When the wait of this connection ended with messages waiting; null if it has not. */
     private @Nullable Long failedAtNanos;
 
+    /**
+     * Whether a message has reached no subscriber since then. If not, the subscriber has returned after the last probe,
+     * and the wait has succeeded after all.
+     */
+    private boolean lostAfterWait;
+
     SubscriberWatch(
             Sender.Parts parts,
             BridgeSettings settings,
@@ -108,6 +114,7 @@ final class SubscriberWatch {
         found &= moved || !unheard.isEmpty();
         if (period.isActive()) {
             failedAtNanos = null;
+            lostAfterWait = false;
         }
     }
 
@@ -119,7 +126,7 @@ final class SubscriberWatch {
 
     /** Call it before each turn of sending. */
     void advance(long nowNanos) {
-        period.advance(!unheard.isEmpty() || failedAtNanos != null, nowNanos);
+        period.advance(!unheard.isEmpty() || lostAfterWait, nowNanos);
         if (unheard.isEmpty()) {
             holdsKnownTopic = false;
             boolean expectsResponses = isStarting ? feeds.any(PartitionFeed::hasUnparked) : !inflight.isEmpty();
@@ -213,6 +220,7 @@ final class SubscriberWatch {
     }
 
     private void learn(Delivery delivery, long nowNanos) {
+        lostAfterWait |= failedAtNanos != null && delivery.hadNoSubscribers();
         if (!delivery.hadNoSubscribers() && !found) {
             found = true;
             unheard.releaseAll();
