@@ -232,8 +232,10 @@ final class Bridge implements RunningUnit {
                         context.nanoTime().getAsLong());
         connectors().start();
         inbound.start();
-        ingressLoop.repeat(
-                RemoteHistory.CHECK, () -> remoteHistory.saveIfDue(connectors().isConnected()));
+        ingressLoop.repeat(RemoteHistory.CHECK, () -> {
+            remoteHistory.saveIfDue(connectors().isConnected());
+            sampleWarnings(currentSettings);
+        });
         if (replays != null) {
             replays.watchSpace();
         }
@@ -463,9 +465,7 @@ final class Bridge implements RunningUnit {
         if (error != null) {
             counters.taskFailed(error);
         }
-        long oldestAgeMillis =
-                buffers.stream().mapToLong(BufferSnapshot::oldestAgeMs).max().orElse(0);
-        counters.sample(now, connectors.flow(), oldestAgeMillis, AgeClock.isBehind(context.messageClock()));
+        sampleWarnings(now);
         return counters.snapshot(
                         now,
                         buffers,
@@ -477,6 +477,16 @@ final class Bridge implements RunningUnit {
                         connectors.flow())
                 .withLinks(connectors.version(), context.network().warnings(now.source()), connectors.warnings())
                 .withNextAttempt(context.systemClock(), ingress.untilNextAttempt(), connectors.untilNextAttempt());
+    }
+
+    /** It also runs on a timer, because a warning must reach the log even if nobody requests the status. */
+    private void sampleWarnings(BridgeSettings now) {
+        long oldestAgeMillis = partitions.snapshots().stream()
+                .flatMap(List::stream)
+                .mapToLong(partition -> AgeClock.ageMillis(context.messageClock(), partition.oldestArrivalMillis()))
+                .max()
+                .orElse(0);
+        counters.sample(now, connectors().flow(), oldestAgeMillis, AgeClock.isBehind(context.messageClock()));
     }
 
     private BufferSnapshot buffer(int index, PartitionSnapshot partition, long limitBytes) {

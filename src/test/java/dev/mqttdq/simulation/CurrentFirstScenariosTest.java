@@ -162,6 +162,18 @@ class CurrentFirstScenariosTest {
         assertThat(warnings()).doesNotContain("live_first_limited");
     }
 
+    @Test
+    void theLogSaysSoAlthoughNobodyRequestsTheStatus() {
+        collectBacklog(LIVE_FIRST);
+        site.uplink.setState(Link.State.UP);
+        site.run(ofSeconds(5));
+
+        site.local.retain(1, "a/state", "-1");
+        site.run(ofSeconds(2));
+
+        assertThat(site.trace.toString()).contains("live_first does not apply to retained");
+    }
+
     private List<String> warnings() {
         return site.bridge("up").sourceReport().warnings().stream()
                 .map(Warning::kind)
