@@ -4,6 +4,8 @@ import dev.mqttdq.bridge.retained.RunningSources;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.reload.MqttDqProperties;
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
@@ -61,6 +63,7 @@ class BridgeConfiguration {
                 clock,
                 network,
                 new RemoteLinks(),
+                HoldLimits.of(MemoryBudget.OF_PROCESS),
                 new RunningSources(
                         configurations::current,
                         bridge -> engine.ownership().isLocal(engine.bridgeLogs().root(bridge))),

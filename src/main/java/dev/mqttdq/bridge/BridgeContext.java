@@ -2,6 +2,7 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.bridge.retained.RunningSources;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.lifecycle.Flows;
@@ -37,6 +38,7 @@ record BridgeContext(
         InstantSource messageClock,
         Network network,
         RemoteLinks links,
+        HoldLimits holdLimits,
         RunningSources sources,
         Executor blockingTasks,
         InstantSource systemClock) {

@@ -227,6 +227,7 @@ final class BridgeCounters {
                 bridge.deadLetters(),
                 node,
                 context.links(),
+                context.holdLimits(),
                 bytesSent,
                 exhaustedByCloses,
                 noSubscribers,

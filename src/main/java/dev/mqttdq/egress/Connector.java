@@ -90,7 +90,14 @@ final class Connector implements ConnectionListener<PublishingConnection>, Sende
                 settings.name(), "connector-" + index, context.runtime().loop()::nanoTime);
         pumpTask = new CoalescedTask(loop, this::pump);
         feeds = new PartitionFeeds(
-                partitions, queue -> new PartitionFeed(queue, loop, this::pump, network.held(), () -> this.settings));
+                partitions,
+                queue -> new PartitionFeed(
+                        queue,
+                        loop,
+                        this::pump,
+                        network.held(),
+                        context.sending().holdLimits(),
+                        () -> this.settings));
 
         Sender.Parts parts = new Sender.Parts(context, loop, feeds, pumpTask, this);
         sender = settings.batch().isEnabled() ? new BatchSender(parts, settings) : new MessageSender(parts, settings);

@@ -73,7 +73,12 @@ public record MessageProperties(
         return new MessageProperties(payloadFormat, messageExpiry, contentType, responseTopic, correlationData, others);
     }
 
-    public MessageProperties withResponseTopic(String topic) {
+    /** Whether the Response Topic contains a wildcard or U+0000, which MQTT forbids. */
+    public boolean hasInvalidResponseTopic() {
+        return responseTopic != null && responseTopic.chars().anyMatch(c -> c == '#' || c == '+' || c == 0);
+    }
+
+    public MessageProperties withResponseTopic(@Nullable String topic) {
         return new MessageProperties(payloadFormat, messageExpiry, contentType, topic, correlationData, userProperties);
     }
 

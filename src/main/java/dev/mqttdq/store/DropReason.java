@@ -18,7 +18,7 @@ public enum DropReason implements Labelled {
     HUNG_UP(Trait.DEAD_LETTER),
     /** It is larger than the remote's Maximum Packet Size. */
     PACKET_TOO_LARGE(Trait.DEAD_LETTER),
-    /** Its remote topic is not a valid topic name. */
+    /** Its remote topic or its Response Topic is not a valid topic name. */
     INVALID_TOPIC(Trait.DEAD_LETTER),
     /** It exceeds the maximum size of a stored message. */
     TOO_LARGE,

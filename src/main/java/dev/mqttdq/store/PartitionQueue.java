@@ -207,6 +207,9 @@ public interface PartitionQueue extends AutoCloseable {
         return browse(from, maxMessages, maxBytes);
     }
 
+    /** Whether the message has been delivered or dropped. Fails as {@link #browse} does. */
+    CompletableFuture<Boolean> isSettled(long offset);
+
     /** Those of the offsets that are dispatched and unsettled. Fails as {@link #browse} does. */
     CompletableFuture<Set<Long>> dispatchedAmong(List<Long> offsets);
 

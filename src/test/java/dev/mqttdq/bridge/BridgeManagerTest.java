@@ -9,6 +9,8 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Problem;
 import dev.mqttdq.config.Reload;
 import dev.mqttdq.config.reload.ConfigurationService;
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.file.Disk;
 import dev.mqttdq.ingress.session.stored.SessionStore;
@@ -548,6 +550,7 @@ class BridgeManagerTest {
                 InstantSource.system(),
                 network,
                 new RemoteLinks(),
+                HoldLimits.of(MemoryBudget.OF_PROCESS),
                 new RunningSources(configurations::current, bridge -> true),
                 task -> new Thread(task).start(),
                 InstantSource.system());

@@ -5,12 +5,14 @@ import static dev.mqttdq.simulation.SimulatedRemote.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.DeliveryProblem.Cause;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendingContext;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.Qos;
@@ -326,6 +328,7 @@ class ConnectorTest {
                         new DeadLetters(false, 0, false, (any, drops) -> new CompletableFuture<>()),
                         null,
                         new RemoteLinks(),
+                        HoldLimits.of(MemoryBudget.OF_PROCESS),
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),

@@ -6,16 +6,19 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.message.OrderKey;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A message of 2 MB on a link that needs 80 s for it. */
@@ -153,6 +156,32 @@ class LargeTransferScenariosTest {
         site.run(ofMinutes(4));
 
         assertThat(site.cloud.values("d/reading")).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, d/reading", "2, d/picture"})
+    void itDelaysNothingOnceItIsDeletedBehindADeniedMessage(int partitions, String laterTopic) {
+        String denied = IntStream.range(0, 20)
+                .mapToObj(index -> "d/denied/" + index)
+                .filter(topic -> OrderKey.partition(topic, partitions) == OrderKey.partition("d/picture", partitions))
+                .findFirst()
+                .orElseThrow();
+        Restrictions acl = new Restrictions(site.scheduler);
+        acl.denies = denied::equals;
+        site.cloud.model.policies.add(acl);
+        lifetime = ofSeconds(30);
+        site.start(UP + "bridges.up { pool_size = 1, buffer_pool_size = %d }".formatted(partitions));
+        site.local.publish(denied, "1");
+        site.local.publish("d/picture", PICTURE);
+        site.local.publish(laterTopic, "later");
+        site.run(ofMinutes(5));
+
+        site.pause("up", true);
+        assertThat(site.delete("up", stored -> stored.message().payload().length == PICTURE.length()))
+                .isOne();
+        site.pause("up", false);
+
+        assertThat(site.cloud.values(laterTopic)).contains("later");
     }
 
     @Test

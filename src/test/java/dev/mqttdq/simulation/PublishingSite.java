@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendingContext;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.ApplicationMessage;
@@ -132,6 +134,7 @@ final class PublishingSite implements AutoCloseable {
                         new DeadLetters(false, 0, false, (any, drops) -> new CompletableFuture<>()),
                         null,
                         links,
+                        HoldLimits.of(MemoryBudget.OF_PROCESS),
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),

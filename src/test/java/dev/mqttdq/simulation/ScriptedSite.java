@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.integration.dsl.context.IntegrationFlowContext;
@@ -262,6 +263,23 @@ final class ScriptedSite implements AutoCloseable {
                     .forEach(stored -> payloads.add(new String(stored.message().payload(), StandardCharsets.UTF_8)));
         }
         return payloads;
+    }
+
+    /** Deletes queued messages as an operator does, and returns their number. */
+    int delete(String bridge, Predicate<StoredMessage> which) {
+        int deleted = 0;
+        StoredMessages waiting = bridges.operations().contents(bridge).waiting();
+        for (PartitionQueue partition : ScriptedBridges.partitionsOf(waiting)) {
+            CompletableFuture<Integer> count = partition
+                    .browse(0, Integer.MAX_VALUE, Integer.MAX_VALUE)
+                    .thenCompose(all -> partition.delete(all.stream()
+                            .filter(which)
+                            .map(StoredMessage::offset)
+                            .toList()));
+            runUntil(count::isDone);
+            deleted += count.join();
+        }
+        return deleted;
     }
 
     void drain() {

@@ -451,6 +451,11 @@ public final class MemoryQueue implements PartitionQueue {
     }
 
     @Override
+    public synchronized CompletableFuture<Boolean> isSettled(long offset) {
+        return CompletableFuture.completedFuture(settled.containsKey(offset));
+    }
+
+    @Override
     public CompletableFuture<Set<Long>> dispatchedAmong(List<Long> offsets) {
         return CompletableFuture.completedFuture(
                 offsets.stream().filter(dispatched()::contains).collect(Collectors.toSet()));

@@ -3,12 +3,14 @@ package dev.mqttdq.testkit;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.FlowStats;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.RetryAdvice;
 import dev.mqttdq.egress.retry.SubscribedTopics;
@@ -78,6 +80,7 @@ public final class RemoteSide implements AutoCloseable {
                                 (how, drops) -> CompletableFuture.completedFuture(deadLetters)),
                         null,
                         links,
+                        HoldLimits.of(MemoryBudget.OF_PROCESS),
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),

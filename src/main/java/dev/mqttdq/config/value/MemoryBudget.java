@@ -68,6 +68,19 @@ public record MemoryBudget(long heapBytes) {
     }
 
     /**
+     * How many messages the bridges may set aside together while their topics wait for a retry. The first one of a
+     * topic takes about 1 KB, with the state of that topic.
+     */
+    public int parkedMessages() {
+        return (int) Math.min(Integer.MAX_VALUE, heapBytes / 8 / 1_024);
+    }
+
+    /** How many topics the bridges may track together for {@code topic_interval_ms}; each takes about 400 bytes. */
+    public int topicIntervals() {
+        return (int) Math.min(Integer.MAX_VALUE, heapBytes / 8 / 400);
+    }
+
+    /**
      * How many keys the last-value queues and the bridges with {@code keep = latest} may index together; each takes
      * about 112 bytes.
      */

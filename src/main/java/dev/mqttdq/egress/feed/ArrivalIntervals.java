@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import dev.mqttdq.egress.flow.SharedLimit;
 import dev.mqttdq.store.StoredMessage;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,12 +21,6 @@ import org.jspecify.annotations.Nullable;
  * Otherwise each reconnect would send one more message per topic.
  */
 final class ArrivalIntervals {
-
-    /**
-     * Further topics pass without an interval. Held messages must never make the {@link PartitionFeed} stop reading,
-     * because no interval would end then.
-     */
-    private static final int MAX_TOPICS = 20_000;
 
     private static final long NONE = -1;
 
@@ -49,6 +44,13 @@ final class ArrivalIntervals {
 
     private final Consumer<Held> drop;
     private final Consumer<Held> send;
+
+    /**
+     * Further topics pass without an interval. Held messages must never make the {@link PartitionFeed} stop reading,
+     * because no interval would end then.
+     */
+    private final SharedLimit.Share topicLimit;
+
     private final Map<String, Interval> byTopic = new HashMap<>();
     private final NavigableSet<Interval> byStart =
             new TreeSet<>(Comparator.<Interval>comparingLong(interval -> interval.startMillis)
@@ -59,7 +61,8 @@ final class ArrivalIntervals {
 
     private int heldCount;
 
-    ArrivalIntervals(Consumer<Held> drop, Consumer<Held> send) {
+    ArrivalIntervals(Consumer<Held> drop, Consumer<Held> send, SharedLimit.Share topicLimit) {
+        this.topicLimit = topicLimit;
         this.drop = drop;
         this.send = send;
     }
@@ -112,7 +115,8 @@ final class ArrivalIntervals {
         if (ended != null) {
             byStart.remove(ended);
         }
-        if (byTopic.size() < MAX_TOPICS) {
+        topicLimit.use(byTopic.size());
+        if (byTopic.size() < topicLimit.limit()) {
             Interval interval = new Interval(topic, startMillis);
             byTopic.put(topic, interval);
             byStart.add(interval);
@@ -148,6 +152,7 @@ final class ArrivalIntervals {
                 release(ended, send);
             }
         }
+        topicLimit.use(byTopic.size());
     }
 
     /** Sends all held messages. */
@@ -155,6 +160,11 @@ final class ArrivalIntervals {
         byStart.forEach(interval -> release(interval, send));
         byStart.clear();
         byTopic.clear();
+        topicLimit.use(0);
+    }
+
+    void close() {
+        topicLimit.close();
     }
 
     /** Records that all held messages have returned to the store. Each is held again when it is read. */

@@ -4,13 +4,17 @@ import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -31,6 +35,9 @@ public final class Holds {
      */
     private static final int MAX_REPORTS_PER_REASON = 16;
 
+    /** This many retries of a key wait only for their delays. Further ones are <i>lasting</i>, and need a budget. */
+    private static final int FREE_RETRIES = 3;
+
     /**
      * The state of one key for one reason.
      *
@@ -49,12 +56,28 @@ public final class Holds {
     }
 
     private static final class Entry {
+        final String key;
+
+        /** Increases with each new hold of the partition. */
+        final long number;
+
         State state = State.RETRYING;
         long firstOffset;
+
+        /** How often the key has begun to wait. */
+        int waits;
+
+        /** The size of the packet if its retry is lasting; otherwise 0. */
+        long lastingBytes;
 
         /** Ends the delay; null if only a call of {@link #retry} or {@link #release} ends the wait. */
         @Nullable
         Future<?> timer;
+
+        Entry(String key, long number) {
+            this.key = key;
+            this.number = number;
+        }
 
         void cancelTimer() {
             if (timer != null) {
@@ -72,6 +95,15 @@ public final class Holds {
 
     /** The problems for the status, by reason and key. */
     private final Map<Hold, Map<String, DeliveryProblem>> reports = new EnumMap<>(Hold.class);
+
+    /** The lasting retries whose delays have ended, in that order. */
+    private final Set<Entry> awaitingBudget = new LinkedHashSet<>();
+
+    /** The same entries, by the beginning of their holds. */
+    private final NavigableSet<Entry> awaitingByAge = new TreeSet<>(Comparator.comparingLong(entry -> entry.number));
+
+    private boolean isNewestsTurn;
+    private long holdCount;
 
     /**
      * @param stopsPartition whether all topics wait for this reason
@@ -96,11 +128,62 @@ public final class Holds {
     /** Holds the key of a message for a delay. A key that already waits for this reason keeps its earlier delay. */
     public void hold(StoredMessage first, Hold why, @Nullable Duration delay) {
         String key = keyOf(first, why);
-        Entry entry = entries.computeIfAbsent(why, any -> new HashMap<>()).computeIfAbsent(key, any -> new Entry());
+        Entry entry = entries.computeIfAbsent(why, any -> new HashMap<>())
+                .computeIfAbsent(key, any -> new Entry(key, holdCount++));
         if (entry.state != State.WAITING) {
             entry.state = State.WAITING;
             entry.firstOffset = first.offset();
-            entry.timer = delay == null ? null : loop.schedule(delay, () -> retry(key, why));
+            entry.waits++;
+            entry.timer = delay == null ? null : loop.schedule(delay, () -> delayEnded(entry, why));
+        }
+    }
+
+    private void delayEnded(Entry entry, Hold why) {
+        if (entry.lastingBytes == 0) {
+            retry(entry.key, why);
+        } else {
+            awaitingBudget.add(entry);
+            awaitingByAge.add(entry);
+        }
+    }
+
+    /**
+     * Records the size of a rejected packet whose key has just been held. If the key has used up its free retries, the
+     * next one waits for {@link #retryLasting} after its delay.
+     */
+    public void rejected(StoredMessage held, long packetBytes) {
+        Entry entry = find(keyOf(held, Hold.REJECTED), Hold.REJECTED);
+        if (entry != null && entry.waits > FREE_RETRIES) {
+            entry.lastingBytes = packetBytes;
+        }
+    }
+
+    /** Whether the key of this message has been rejected so often that its retries are lasting. */
+    public boolean isLasting(StoredMessage message) {
+        Entry entry = entries.containsKey(Hold.REJECTED) ? find(keyOf(message, Hold.REJECTED), Hold.REJECTED) : null;
+        return entry != null && entry.lastingBytes > 0;
+    }
+
+    public boolean hasLastingRetryDue() {
+        return !awaitingBudget.isEmpty();
+    }
+
+    /**
+     * Begins a lasting retry that is due, and returns its bytes. Every second turn goes to the newest hold, so that a
+     * topic with a brief problem does not wait behind many that are denied for good.
+     */
+    public long retryLasting() {
+        isNewestsTurn = !isNewestsTurn;
+        Entry next =
+                isNewestsTurn ? awaitingByAge.last() : awaitingBudget.iterator().next();
+        retry(next.key, Hold.REJECTED);
+        return next.lastingBytes;
+    }
+
+    private void stopWaiting(Entry entry) {
+        entry.cancelTimer();
+        if (awaitingBudget.remove(entry)) {
+            awaitingByAge.remove(entry);
         }
     }
 
@@ -121,7 +204,7 @@ public final class Holds {
         if (why.cause == null) {
             release(key, why);
         } else if (entry != null && entry.state == State.WAITING) {
-            entry.cancelTimer();
+            stopWaiting(entry);
             entry.state = State.RETRYING;
             onResume.accept(key);
         }
@@ -139,7 +222,7 @@ public final class Holds {
         if (reports.containsKey(why)) {
             reports.get(why).remove(key);
         }
-        entry.cancelTimer();
+        stopWaiting(entry);
         onResume.accept(key);
     }
 
@@ -189,6 +272,11 @@ public final class Holds {
         return find(key, why) != null;
     }
 
+    /** Whether the key of this message is held for this reason. */
+    public boolean contains(StoredMessage message, Hold why) {
+        return entries.containsKey(why) && contains(keyOf(message, why), why);
+    }
+
     public boolean isRetrying(String key, Hold why) {
         Entry entry = find(key, why);
         return entry != null && entry.state == State.RETRYING;
@@ -216,6 +304,13 @@ public final class Holds {
                 .filter(key -> !isRetrying(key, why))
                 .limit(limit)
                 .toList();
+    }
+
+    /** The number of holds, over all keys and reasons. */
+    int size() {
+        return entries.isEmpty()
+                ? 0
+                : entries.values().stream().mapToInt(Map::size).sum();
     }
 
     /** The reasons for which any key is held. */

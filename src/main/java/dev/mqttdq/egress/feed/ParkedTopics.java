@@ -3,6 +3,7 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
+import dev.mqttdq.egress.flow.SharedLimit;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
@@ -35,11 +36,20 @@ final class ParkedTopics {
 
     private static final int RESUMED_BATCH = 32;
 
-    /** With this many messages parked, a topic parks at most one batch and defers the rest. */
-    private static final int DEFER_BATCHES_FROM = 20_000;
+    /**
+     * Rejected messages are read again only while fewer messages than this are ready. The retries of many topics would
+     * otherwise take all the memory, and no other message could be read.
+     */
+    private static final int RETRIES_AHEAD = 16;
 
-    /** With this many messages parked, a topic parks only one, which leaves room for further topics. */
-    private static final int DEFER_ALL_FROM = 25_000;
+    /**
+     * From this part of the partition's guaranteed limit on, a topic parks at most one batch and defers the rest. A
+     * long backlog thus never depends on the room that other partitions leave.
+     */
+    private static final double DEFER_BATCHES_FROM = 0.4;
+
+    /** From this part on, a topic parks only one message, which leaves room for further topics. */
+    private static final double DEFER_ALL_FROM = 0.5;
 
     private static final long NOT_DEFERRED = Long.MAX_VALUE;
 
@@ -52,10 +62,14 @@ final class ParkedTopics {
     private final Set<Long> inflight;
     private final Holds holds;
     private final ReadAhead readAhead;
+    private final SharedLimit.Share limit;
     private final Map<String, Parked> parked = new HashMap<>();
 
     /** Topics that resume as soon as there is memory for their messages. */
     private final Set<Parked> due = new LinkedHashSet<>();
+
+    /** The same for topics whose first message was rejected. They follow the others. */
+    private final Set<Parked> dueRetries = new LinkedHashSet<>();
 
     /** Topics that have only deferred messages left. */
     private final Set<Parked> recallable = new LinkedHashSet<>();
@@ -83,7 +97,9 @@ final class ParkedTopics {
             AttemptHistory attempts,
             Set<Long> inflight,
             Holds holds,
-            ReadAhead readAhead) {
+            ReadAhead readAhead,
+            SharedLimit.Share limit) {
+        this.limit = limit;
         this.holds = holds;
         this.readAhead = readAhead;
         this.queue = queue;
@@ -205,10 +221,17 @@ final class ParkedTopics {
 
     void fetchDue() {
         while (!due.isEmpty() && memory.available() > 0) {
-            Parked next = due.iterator().next();
-            due.remove(next);
-            next.fetch();
+            fetchFirst(due);
         }
+        while (!dueRetries.isEmpty() && memory.available() > 0 && fetching + readAhead.resumed.size() < RETRIES_AHEAD) {
+            fetchFirst(dueRetries);
+        }
+    }
+
+    private void fetchFirst(Set<Parked> topics) {
+        Parked next = topics.iterator().next();
+        topics.remove(next);
+        next.fetch();
     }
 
     boolean needsRecall() {
@@ -251,6 +274,7 @@ final class ParkedTopics {
         generation++;
         parked.clear();
         due.clear();
+        dueRetries.clear();
         replacingNone.clear();
         recallable.clear();
         parkedCount = 0;
@@ -289,12 +313,16 @@ final class ParkedTopics {
                 parkedCount++;
             }
             keepLast();
-            while ((parkedCount > DEFER_BATCHES_FROM && waiting.size() > RESUMED_BATCH)
-                    || (parkedCount > DEFER_ALL_FROM && waiting.size() > 1)) {
+            while (hasExcess()) {
                 parkedCount--;
                 deferredFrom = waiting.pollLastEntry().getKey();
                 defer(deferredFrom);
             }
+        }
+
+        private boolean hasExcess() {
+            double deferFrom = waiting.size() > RESUMED_BATCH ? DEFER_BATCHES_FROM : DEFER_ALL_FROM;
+            return waiting.size() > 1 && parkedCount > deferFrom * limit.guaranteed();
         }
 
         private void defer(long offset) {
@@ -357,7 +385,9 @@ final class ParkedTopics {
             } else if (waiting.isEmpty()) {
                 parked.remove(topic);
             } else if (!holds.isWaiting(topic)) {
-                due.add(this);
+                boolean isRetry = holds.isRetrying(topic, Hold.REJECTED);
+                (isRetry ? due : dueRetries).remove(this);
+                (isRetry ? dueRetries : due).add(this);
                 fetchDue();
             }
         }

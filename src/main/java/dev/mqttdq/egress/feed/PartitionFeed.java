@@ -3,9 +3,10 @@ package dev.mqttdq.egress.feed;
 import static dev.mqttdq.egress.feed.ParkedTopics.keyOf;
 
 import dev.mqttdq.config.settings.BridgeSettings;
-import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.config.value.Profile;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.ReadAheadMemory;
+import dev.mqttdq.egress.flow.SharedLimit;
 import dev.mqttdq.egress.flow.TopicIntervals;
 import dev.mqttdq.egress.retry.AttemptHistory;
 import dev.mqttdq.egress.retry.HangUp;
@@ -53,17 +54,8 @@ import org.springframework.util.Assert;
  */
 public final class PartitionFeed {
 
-    /** Reading stops while this many messages are parked. Deferred messages do not count. */
-    private static final int MAX_PARKED = 50_000;
-
     /**
-     * Reading also stops when deferred messages leave this many gaps in the settled offsets, because each gap takes
-     * memory.
-     */
-    private static final int MAX_GAPS = MemoryBudget.OF_PROCESS.settlementGaps();
-
-    /**
-     * From this fraction of {@link #MAX_PARKED} or {@link #MAX_GAPS} on, messages with an invalid topic are
+     * From this fraction of the {@link #parkedLimit} or the {@link #gapLimit} on, messages with an invalid topic are
      * dead-lettered instead of parked, so that the other topics continue.
      */
     private static final double NEARLY_FULL = 0.98;
@@ -87,7 +79,16 @@ public final class PartitionFeed {
     private final ReadAheadMemory memory;
     private final ParkedTopics parked;
     private final Holds holds;
-    private final ArrivalIntervals thinning = new ArrivalIntervals(this::dropThinned, this::sendThinned);
+    private final ArrivalIntervals thinning;
+
+    /** Reading stops while this many messages are parked. Deferred messages do not count. */
+    private final SharedLimit.Share parkedLimit;
+
+    /**
+     * Reading also stops when deferred messages leave this many gaps in the settled offsets, because each gap takes
+     * memory.
+     */
+    private final SharedLimit.Share gapLimit;
 
     // The state that survives a rewind.
     private final AttemptHistory attempts = new AttemptHistory();
@@ -100,11 +101,8 @@ public final class PartitionFeed {
     private long firstUnsendable = Long.MAX_VALUE;
     /** The highest offset that the current settings have delivered. */
     private long lastPublished = -1;
-    /**
-     * The number of gaps at which reading stops. It exceeds {@link #MAX_GAPS} only if the partition had that many
-     * already; see {@link #parkUnsendable}.
-     */
-    private int gapLimit = MAX_GAPS;
+    /** Reading continues up to this many gaps even above the {@link #gapLimit}; see {@link #parkUnsendable}. */
+    private int toleratedGaps;
 
     private boolean ordersAllTopics;
     private List<FormerPartition> predecessors = List.of();
@@ -148,14 +146,20 @@ public final class PartitionFeed {
             SerialLoop loop,
             Runnable wakeUp,
             HeapShare share,
+            HoldLimits limits,
             Supplier<BridgeSettings> settings) {
         this.queue = queue;
         this.loop = loop;
         this.wakeUp = wakeUp;
         this.settings = settings;
         memory = new ReadAheadMemory(share, () -> settings.get().bufferPoolSize(), loop, wakeUp);
+        parkedLimit = limits.parked().join();
+        gapLimit = limits.gaps().join();
+        thinning = new ArrivalIntervals(
+                this::dropThinned, this::sendThinned, limits.intervals().join());
         holds = new Holds(loop, this::stopsPartition, this::resume);
-        parked = new ParkedTopics(queue, loop, wakeUp, settings, memory, attempts, inflight, holds, readAhead);
+        parked = new ParkedTopics(
+                queue, loop, wakeUp, settings, memory, attempts, inflight, holds, readAhead, parkedLimit);
     }
 
     /**
@@ -263,7 +267,16 @@ public final class PartitionFeed {
 
     private boolean isFull() {
         PartitionSnapshot stored = queue.snapshot();
-        return heldAsOffsets() >= MAX_PARKED || (stored.deferred() > 0 && stored.gaps() >= gapLimit);
+        reportUse(stored);
+        boolean hasTooManyGaps = stored.deferred() > 0 && stored.gaps() >= Math.max(gapLimit.limit(), toleratedGaps);
+        return hasTooManyGaps || parked.waiting() >= parkedLimit.limit();
+    }
+
+    /** Tells the other partitions how much of the shared limits this one uses. */
+    private void reportUse(PartitionSnapshot stored) {
+        // A rewind returns the parked messages to the store, but their holds stay in memory.
+        parkedLimit.use(Math.max(parked.waiting(), holds.size()));
+        gapLimit.use(stored.gaps());
     }
 
     /**
@@ -275,7 +288,8 @@ public final class PartitionFeed {
         if (lastPublished <= firstUnsendable) {
             return false;
         }
-        return heldAsOffsets() >= NEARLY_FULL * MAX_PARKED || queue.snapshot().gaps() >= NEARLY_FULL * MAX_GAPS;
+        return parked.waiting() >= NEARLY_FULL * parkedLimit.limit()
+                || queue.snapshot().gaps() >= NEARLY_FULL * gapLimit.limit();
     }
 
     /**
@@ -517,6 +531,7 @@ public final class PartitionFeed {
                 attempts.clearSuspect(message.offset());
             } else {
                 lastOffset = line.equals(readAhead.history) ? message.offset() : lastOffset;
+                readAhead.usedTurn(line, message);
                 return message;
             }
         }
@@ -623,6 +638,20 @@ public final class PartitionFeed {
         return queue.snapshot().firstOffset() > offset;
     }
 
+    /**
+     * Asks the store whether a message has left the queue, also from behind older ones.
+     *
+     * @param answer runs on the loop, with false if the store cannot tell
+     */
+    public void checkGone(long offset, Consumer<Boolean> answer) {
+        if (hasPassed(offset)) {
+            loop.execute(() -> answer.accept(true));
+            return;
+        }
+        var unused = queue.isSettled(offset)
+                .whenComplete((settled, failure) -> loop.execute(() -> answer.accept(failure == null && settled)));
+    }
+
     /** Makes suspects of the messages in flight, so that the next connection sends them one at a time. */
     public void suspectInflight() {
         inflight.forEach(attempts::suspect);
@@ -634,6 +663,7 @@ public final class PartitionFeed {
 
     /** Forgets the suspects, hang-ups and holds whose messages have left the store in the meantime. */
     public void forgetDropped() {
+        reportUse(queue.snapshot());
         boolean exhausted = inflight.isEmpty() && isExhausted();
         if (exhausted) {
             attempts.clearSuspects();
@@ -661,7 +691,7 @@ public final class PartitionFeed {
         if (firstUnsendable == Long.MAX_VALUE) {
             // After a start or an edit, the gaps may be at their limit already. One more is allowed, because only the
             // delivery of a later message can show that other topics work. Reading adds no gap before then.
-            gapLimit = Math.max(MAX_GAPS, queue.snapshot().gaps() + 1);
+            toleratedGaps = queue.snapshot().gaps() + 1;
         }
         firstUnsendable = Math.min(firstUnsendable, message.offset());
         hold(message, Hold.INVALID_TOPIC, delay);
@@ -818,6 +848,9 @@ public final class PartitionFeed {
     public void close() {
         holds.close();
         discardReads();
+        thinning.close();
+        parkedLimit.close();
+        gapLimit.close();
     }
 
     /** Ignores pending reads and releases memory. */

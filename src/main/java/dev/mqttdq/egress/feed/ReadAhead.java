@@ -11,6 +11,9 @@ import java.util.Deque;
  */
 final class ReadAhead {
 
+    /** After each retry, this many other messages go first, so that many failing topics delay no healthy one. */
+    private static final int TURNS_PER_RETRY = 16;
+
     /** Messages of {@link ParkedTopics} that were read again. */
     final Deque<StoredMessage> resumed = new ArrayDeque<>();
 
@@ -22,6 +25,7 @@ final class ReadAhead {
 
     private final AttemptHistory attempts;
     private boolean isHistorysTurn;
+    private int turnsUntilRetry;
 
     ReadAhead(AttemptHistory attempts) {
         this.attempts = attempts;
@@ -30,7 +34,7 @@ final class ReadAhead {
     /**
      * Returns the line whose first message is sent next; it is empty if all lines are. Suspected poison messages come
      * first, because all messages are sent one at a time until those are cleared. Resumed messages, new ones and the
-     * history follow.
+     * history follow, except that a retry takes turns with those.
      *
      * @param alternates whether the history gets every second turn beside new messages
      */
@@ -43,11 +47,29 @@ final class ReadAhead {
                 return history;
             }
         }
-        if (!resumed.isEmpty()) {
+        if (!resumed.isEmpty() && !retryMustYield()) {
             return resumed;
         }
         boolean yieldsToHistory = alternates && isHistorysTurn && !history.isEmpty();
         return live.isEmpty() || yieldsToHistory ? history : live;
+    }
+
+    private boolean retryMustYield() {
+        boolean othersWait = !live.isEmpty() || !history.isEmpty();
+        return turnsUntilRetry > 0 && othersWait && isRetry(resumed.element());
+    }
+
+    private boolean isRetry(StoredMessage message) {
+        return attempts.of(message.offset()).attempts() > 0;
+    }
+
+    /** Records that a message of this line is sent. One that is only set aside uses no turn. */
+    void usedTurn(Deque<StoredMessage> line, StoredMessage message) {
+        if (!line.equals(resumed)) {
+            turnsUntilRetry = Math.max(0, turnsUntilRetry - 1);
+        } else if (isRetry(message)) {
+            turnsUntilRetry = TURNS_PER_RETRY;
+        }
     }
 
     /** Removes the first message of the line. */

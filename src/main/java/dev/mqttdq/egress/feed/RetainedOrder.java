@@ -16,6 +16,16 @@ public final class RetainedOrder {
     /** By source topic, the arrival time of the newest message that was sent with the retain flag. */
     private final RecentTopics newest = new RecentTopics(TOPICS);
 
+    /**
+     * By source topic, the arrival time and the offset of the last retained message that the remote has accepted while
+     * an older one waited for its retry. Messages can share a millisecond, and offsets start again in a new partition,
+     * so it takes both to recognize an older one. Only topics with rejections take memory.
+     */
+    private final RecentTopics aheadArrivals = new RecentTopics(TOPICS);
+
+    private final RecentTopics aheadOffsets = new RecentTopics(TOPICS);
+    private boolean anyAcceptedAhead;
+
     /** Whether {@link #newest} covers all that the bridge has sent since its queue was created. */
     private boolean complete;
 
@@ -23,15 +33,35 @@ public final class RetainedOrder {
         complete = isComplete;
     }
 
+    /** Records that the remote has accepted a retained message while its topic was held for a rejection. */
+    public synchronized void acceptedAhead(StoredMessage stored) {
+        // The first offset overtakes nothing, and RecentTopics cannot store a zero.
+        if (stored.offset() > 0 && !isOvertaken(stored)) {
+            anyAcceptedAhead = true;
+            aheadArrivals.put(stored.message().topic(), stored.message().arrivedAtMillis());
+            aheadOffsets.put(stored.message().topic(), stored.offset());
+        }
+    }
+
+    private boolean isOvertaken(StoredMessage stored) {
+        String topic = stored.message().topic();
+        return anyAcceptedAhead
+                && stored.offset() < aheadOffsets.get(topic)
+                && stored.message().arrivedAtMillis() <= aheadArrivals.get(topic);
+    }
+
     /** Whether a message that is about to be sent may keep its retain flag. If so, it counts as sent. */
     public synchronized boolean admit(StoredMessage stored) {
         if (stored.origin() instanceof Origin.Replayed || (stored.recovered() && !complete)) {
             return false;
         }
+        if (isOvertaken(stored)) {
+            return false;
+        }
         String topic = stored.message().topic();
         long arrival = stored.message().arrivedAtMillis();
         if (arrival < newest.get(topic)) {
-            // Only resent and recovered messages are out of order. Any other is in queue order, even if the clocks of
+            // Only resent and recovered messages are queued out of order. Any other is in order, even if the clocks of
             // the instances that stored it disagree.
             return !(stored.origin() instanceof Origin.Resent) && !stored.recovered();
         }

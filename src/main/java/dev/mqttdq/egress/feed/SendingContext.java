@@ -3,6 +3,7 @@ package dev.mqttdq.egress.feed;
 import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.flow.DrainPace;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.SubscribedTopics;
 import dev.mqttdq.message.ApplicationMessage;
@@ -42,6 +43,7 @@ public record SendingContext(
         DeadLetters deadLetters,
         @Nullable String node,
         RemoteLinks links,
+        HoldLimits holdLimits,
         LongAdder bytesSent,
         LongAdder exhaustedByCloses,
         LongAdder noSubscribers,

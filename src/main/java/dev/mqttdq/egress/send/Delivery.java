@@ -48,7 +48,7 @@ public final class Delivery extends Transmission {
         if (hadNoSubscribers()) {
             sender.outcomes().countNoSubscribers(1);
         }
-        sender.subscribers().accepted(this, sender.now());
+        sender.accepted(this);
         sender.outcomes().published(feed, message, sentAtNanos(), record());
     }
 
@@ -70,6 +70,7 @@ public final class Delivery extends Transmission {
             sender.subscribers().hold(this, sender.now());
         } else {
             feed.retryLater(message, why, delay);
+            holds.rejected(message, publish().packetSize());
         }
         if (isRepeated) {
             holds.report(message, why, event);

@@ -66,6 +66,9 @@ final class InterruptedTransfers {
         /** Whether a connection has ended without this message since its last attempt. */
         private boolean linkFailedWithoutIt;
 
+        /** Whether the store is being asked if the message is still queued. */
+        private boolean checking;
+
         Transfer(Delivery delivery) {
             StoredMessage stored = delivery.message;
             OutboundPublish publish = delivery.publish();
@@ -118,7 +121,6 @@ final class InterruptedTransfers {
      * @param attemptNanos for how long it had been transferred
      */
     void closed(@Nullable Transmission oldest, long attemptNanos, long lifetimeNanos, long now) {
-        transfers.keySet().removeIf(message -> message.feed().hasPassed(message.offset()));
         Transfer interrupted = null;
         if (oldest instanceof Delivery delivery && isLarge(delivery) && attemptNanos >= MIN_ATTEMPT_NANOS) {
             interrupted = transfers.computeIfAbsent(Message.of(delivery), any -> new Transfer(delivery));
@@ -157,7 +159,6 @@ final class InterruptedTransfers {
 
     /** Delays the messages that must wait for this connection to prove stable. */
     void updateHolds(long now) {
-        transfers.keySet().removeIf(message -> message.feed().hasPassed(message.offset()));
         transfers.forEach((message, transfer) -> {
             long retryNanos = Math.min(
                     MAX_WAIT_NANOS,
@@ -169,6 +170,24 @@ final class InterruptedTransfers {
                 transfer.hold(message.feed().holds(), wait, now);
             }
         });
+    }
+
+    /** Forgets the messages that were deleted or dropped, and ends their holds. Call it periodically. */
+    void forgetGone() {
+        transfers.forEach((message, transfer) -> {
+            if (!transfer.checking) {
+                transfer.checking = true;
+                message.feed().checkGone(message.offset(), isGone -> checked(message, transfer, isGone));
+            }
+        });
+    }
+
+    private void checked(Message message, Transfer transfer, boolean isGone) {
+        transfer.checking = false;
+        if (isGone && transfers.remove(message, transfer) && transfer.isHeld()) {
+            Holds holds = message.feed().holds();
+            holds.release(holds.keyOf(transfer.message, Hold.INTERRUPTED), Hold.INTERRUPTED);
+        }
     }
 
     /** The remote has responded to this packet. */

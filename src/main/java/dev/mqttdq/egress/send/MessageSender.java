@@ -3,12 +3,14 @@ package dev.mqttdq.egress.send;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.egress.feed.Hold;
+import dev.mqttdq.egress.feed.Holds;
 import dev.mqttdq.egress.feed.PartitionFeed;
 import dev.mqttdq.egress.retry.AcceptedTopics;
 import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
 import dev.mqttdq.egress.retry.PublishFailure.Kind;
+import dev.mqttdq.egress.retry.RetryBudget;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.PublishingConnection;
@@ -63,7 +65,11 @@ public final class MessageSender extends Sender<Delivery> {
     private final AcceptedTopics acceptedTopics;
     private final PacedFeeds paced;
     private final SubscriberWatch subscribers;
+    private final RetryBudget retryBudget;
     private boolean downgradeLogged;
+
+    /** Counts the turns of the partitions for the {@link #retryBudget}. */
+    private int budgetTurn;
 
     /** The retry of a parked topic. Nothing follows it until its result. */
     private @Nullable Delivery retry;
@@ -85,6 +91,7 @@ public final class MessageSender extends Sender<Delivery> {
             feeds.forEach(feed -> paced.add(feed, now()));
         }
         subscribers = new SubscriberWatch(parts, settings, inflight, outcomes(), link);
+        retryBudget = new RetryBudget(now());
         nextSlotCheckNanos = now();
     }
 
@@ -142,6 +149,7 @@ public final class MessageSender extends Sender<Delivery> {
         subscribers.advance(now());
         if (publishing) {
             resumeParkedTopic();
+            beginLastingRetries();
             fillWindow(connection);
             feeds.forEach(this::endArrivalIntervals);
         }
@@ -166,6 +174,28 @@ public final class MessageSender extends Sender<Delivery> {
         if (resume != null) {
             resume.run();
         }
+    }
+
+    /** Retries the topics that the remote keeps rejecting, as far as the budget allows. */
+    private void beginLastingRetries() {
+        while (feeds.any(feed -> feed.holds().hasLastingRetryDue()) && retryBudget.hasRoom(now())) {
+            budgetTurn = (budgetTurn + 1) % feeds.all().size();
+            Holds holds = feeds.all().get(budgetTurn).holds();
+            if (holds.hasLastingRetryDue()) {
+                retryBudget.spend(holds.retryLasting(), now());
+            }
+        }
+    }
+
+    /** Call it before a delivery that the remote has accepted is settled. */
+    void accepted(Delivery delivery) {
+        if (delivery.feed.holds().isLasting(delivery.message)) {
+            retryBudget.fill(now());
+        }
+        if (delivery.publish().retain() && delivery.feed.holds().contains(delivery.message, Hold.REJECTED)) {
+            context.sending().retainedOrder().acceptedAhead(delivery.message);
+        }
+        subscribers.accepted(delivery, now());
     }
 
     private Map<Runnable, HangUp> awaitingSlot() {
@@ -358,8 +388,10 @@ public final class MessageSender extends Sender<Delivery> {
     }
 
     private void parkOrDrop(PartitionFeed feed, StoredMessage stored, Outgoing.Impossible impossible) {
-        boolean parked = impossible.reason() == DropReason.INVALID_TOPIC
-                && outcomes().parkIfDeadLettersAreFull(feed, stored, impossible.detail());
+        // An edit can correct the remote topic, but not an invalid Response Topic.
+        boolean isCorrectable = impossible.reason() == DropReason.INVALID_TOPIC
+                && !RemoteTopics.fits(settings, stored.message().topic());
+        boolean parked = isCorrectable && outcomes().parkIfDeadLettersAreFull(feed, stored, impossible.detail());
         if (!parked) {
             outcomes().drop(feed, stored, impossible.reason(), 0, impossible.detail());
         }
@@ -412,7 +444,22 @@ public final class MessageSender extends Sender<Delivery> {
         }
         Outgoing outgoing = Outgoing.of(message, settings, limits, nowMillis)
                 .retainedInOrder(stored, context.sending().retainedOrder());
+        if (hasNewerRetainedInflight(feed, stored)) {
+            outgoing = outgoing.withoutRetain();
+        }
         return connection.canConfirmQos0() ? outgoing : outgoing.acknowledged(limits);
+    }
+
+    /** On a slow link, a retry can be due before the remote has responded to the newer messages of its topic. */
+    private boolean hasNewerRetainedInflight(PartitionFeed feed, StoredMessage stored) {
+        if (feed.failures(stored).attempts() == 0) {
+            return false;
+        }
+        return inflight.stream()
+                .filter(other -> other.feed.equals(feed) && other.publish().retain())
+                .filter(other -> other.message.offset() > stored.offset())
+                .anyMatch(newer ->
+                        newer.message.message().topic().equals(stored.message().topic()));
     }
 
     private void logDowngrade(OutboundPublish publish) {

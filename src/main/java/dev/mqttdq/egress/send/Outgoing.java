@@ -7,6 +7,7 @@ import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Hops;
 import dev.mqttdq.message.MessageProperties;
+import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
@@ -34,7 +35,32 @@ public sealed interface Outgoing {
     static Outgoing of(ApplicationMessage message, BridgeSettings settings, Connack limits, long nowMillis) {
         boolean v5 =
                 settings.protoVer() == ProtocolVersion.V5 && limits.features().version() == ProtocolVersion.V5;
-        return of(message, settings, limits, settings.remote().profile(), v5, nowMillis);
+        Outgoing outgoing = of(message, settings, limits, settings.remote().profile(), v5, nowMillis);
+        return outgoing instanceof Send send ? withValidResponseTopic(send) : outgoing;
+    }
+
+    /**
+     * A broker may close the connection on an invalid Response Topic (MQTT 5.0 section 3.3.2.3.5). An empty one asks
+     * for no response, so it is only omitted.
+     */
+    private static Outgoing withValidResponseTopic(Send send) {
+        OutboundPublish publish = send.publish;
+        String topic = publish.properties().responseTopic();
+        if (topic == null) {
+            return send;
+        }
+        if (topic.isEmpty()) {
+            MessageProperties rest = publish.properties().withResponseTopic(null);
+            return new Send(
+                    new OutboundPublish(publish.topic(), publish.payload(), publish.qos(), publish.retain(), rest),
+                    send.lowered);
+        }
+        if (publish.properties().hasInvalidResponseTopic()) {
+            return new Impossible(
+                    DropReason.INVALID_TOPIC,
+                    "its Response Topic " + Printable.of(topic) + " is not a valid topic name; correct the publisher");
+        }
+        return send;
     }
 
     /** Prepares a message inside a batch, which no limit of the remote affects. */
@@ -91,7 +117,12 @@ public sealed interface Outgoing {
 
     /** Clears the retain flag of a message that would overwrite a newer value, whatever {@code remote_retain} says. */
     default Outgoing retainedInOrder(StoredMessage stored, RetainedOrder order) {
-        if (this instanceof Send send && send.publish.retain() && !order.admit(stored)) {
+        boolean isOutdated = this instanceof Send send && send.publish.retain() && !order.admit(stored);
+        return isOutdated ? withoutRetain() : this;
+    }
+
+    default Outgoing withoutRetain() {
+        if (this instanceof Send send) {
             OutboundPublish publish = send.publish;
             return new Send(
                     new OutboundPublish(publish.topic(), publish.payload(), publish.qos(), false, publish.properties()),

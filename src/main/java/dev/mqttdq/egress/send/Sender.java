@@ -268,6 +268,7 @@ public abstract class Sender<T extends Transmission> implements Workload {
 
     /** Updates the retry pacing and the status. Call it periodically, and after a disconnect. */
     public final void sampleHangUps() {
+        transfers.forgetGone();
         Collection<HangUp> parked = parkedHangUps();
         retrySlots.countParked(parked.size() - parkedTopics);
         parkedTopics = parked.size();

@@ -182,6 +182,11 @@ final class LogPartitionQueue implements PartitionQueue {
     }
 
     @Override
+    public CompletableFuture<Boolean> isSettled(long offset) {
+        return submit(content -> content.settlements().contains(offset));
+    }
+
+    @Override
     public CompletableFuture<Set<Long>> dispatchedAmong(List<Long> offsets) {
         return submit(content -> offsets.stream().filter(content::isDispatched).collect(Collectors.toSet()));
     }

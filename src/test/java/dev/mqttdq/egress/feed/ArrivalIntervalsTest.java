@@ -2,6 +2,8 @@ package dev.mqttdq.egress.feed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Qos;
@@ -26,7 +28,9 @@ class ArrivalIntervalsTest {
 
     private ArrivalIntervals create() {
         return new ArrivalIntervals(
-                held -> assertThat(unsettled.remove(held.offset())).isNotNull(), held -> send(held.offset()));
+                held -> assertThat(unsettled.remove(held.offset())).isNotNull(),
+                held -> send(held.offset()),
+                HoldLimits.of(new MemoryBudget(1L << 30)).intervals().join());
     }
 
     /** With rewinds, and a clock that steps back. */

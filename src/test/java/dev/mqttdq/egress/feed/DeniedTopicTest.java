@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.MessageProperties;
@@ -47,7 +49,13 @@ class DeniedTopicTest {
     @BeforeEach
     void open(@TempDir Path directory) {
         partition = QueueFixture.open(directory, new PartitionSettings(16 << 20, 1 << 30, false));
-        feed = new PartitionFeed(partition.queue, loop, () -> {}, new HeapShare(4 << 20, 4 << 20), () -> settings);
+        feed = new PartitionFeed(
+                partition.queue,
+                loop,
+                () -> {},
+                new HeapShare(4 << 20, 4 << 20),
+                HoldLimits.of(MemoryBudget.OF_PROCESS),
+                () -> settings);
     }
 
     @AfterEach

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.StorageSettings.Keep;
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.mqtt.HeapShare;
@@ -54,7 +56,8 @@ class PartitionFeedTest {
     private final MemoryQueue queue = new MemoryQueue();
     private volatile BridgeSettings settings = BridgeSettingsBuilder.to(1).build(Path.of(""));
     private final HeapShare share = new HeapShare(BOUND, BOUND);
-    private final PartitionFeed feed = new PartitionFeed(queue, loop, () -> {}, share, () -> settings);
+    private final HoldLimits limits = HoldLimits.of(new MemoryBudget(1L << 30));
+    private final PartitionFeed feed = new PartitionFeed(queue, loop, () -> {}, share, limits, () -> settings);
     private final List<StoredMessage> sent = new ArrayList<>();
 
     @AfterEach
@@ -349,17 +352,61 @@ class PartitionFeedTest {
         int large = 500;
         append(topics(bound + 4 * large));
 
+        rejectAll(feed, large);
+
+        assertThat(queue.dispatched().size()).isBetween(bound, bound + 2 * large);
+    }
+
+    private void rejectAll(PartitionFeed rejected, int batch) {
         await().atMost(PATIENCE)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> onLoop(() -> {
-                    feed.replenish(large);
-                    for (StoredMessage message = feed.next(); message != null; message = feed.next()) {
-                        feed.retryLater(message, Hold.REJECTED, NEVER);
+                    rejected.replenish(batch);
+                    for (StoredMessage message = rejected.next(); message != null; message = rejected.next()) {
+                        rejected.retryLater(message, Hold.REJECTED, NEVER);
                     }
-                    return feed.isExhausted();
+                    return rejected.isExhausted();
                 }));
+    }
 
-        assertThat(queue.dispatched().size()).isBetween(bound, bound + 2 * large);
+    @Test
+    void theHeldTopicsOfAllPartitionsTogetherFitTheHeap() {
+        MemoryBudget heap = new MemoryBudget(16 << 20);
+        HoldLimits shared = HoldLimits.of(heap);
+        Map<PartitionFeed, MemoryQueue> partitions = new HashMap<>();
+        for (int i = 0; i < 4; i++) {
+            MemoryQueue partition = new MemoryQueue();
+            List.of(topics(heap.parkedMessages())).forEach(topic -> partition.append(topic, new byte[0]));
+            partitions.put(new PartitionFeed(partition, loop, () -> {}, share, shared, () -> settings), partition);
+        }
+
+        partitions.keySet().forEach(each -> rejectAll(each, BATCH));
+
+        int held = partitions.values().stream()
+                .mapToInt(each -> each.dispatched().size())
+                .sum();
+        assertThat(held).isBetween(heap.parkedMessages(), heap.parkedMessages() * 3 / 2);
+    }
+
+    @Test
+    void oneDeniedTopicStopsNoPartitionAlthoughAnotherHasUsedUpTheLimit() {
+        HoldLimits shared = HoldLimits.of(new MemoryBudget(16 << 20));
+        MemoryQueue others = new MemoryQueue();
+        List.of(topics(3_000)).forEach(topic -> others.append(topic, new byte[0]));
+        PartitionFeed greedy = new PartitionFeed(others, loop, () -> {}, share, shared, () -> settings);
+        PartitionFeed modest = new PartitionFeed(queue, loop, () -> {}, share, shared, () -> settings);
+        IntStream.range(0, 3_000).forEach(any -> append("denied"));
+        rejectAll(greedy, BATCH);
+        rejectAll(modest, BATCH);
+
+        append("healthy");
+
+        await().atMost(PATIENCE)
+                .until(() -> onLoop(() -> {
+                    modest.replenish(BATCH);
+                    StoredMessage next = modest.next();
+                    return next != null && next.message().topic().equals("healthy");
+                }));
     }
 
     @ParameterizedTest
@@ -443,7 +490,7 @@ class PartitionFeedTest {
     void borrowsSharedMemoryForMessagesLargerThanItsShare() {
         int size = BOUND + 1;
         MemoryQueue others = new MemoryQueue();
-        PartitionFeed other = new PartitionFeed(others, loop, () -> {}, share, () -> settings);
+        PartitionFeed other = new PartitionFeed(others, loop, () -> {}, share, limits, () -> settings);
         queue.append("a", new byte[size]);
         others.append("a", new byte[size]);
         others.append("a", new byte[size]);
@@ -499,7 +546,7 @@ class PartitionFeedTest {
     @Test
     void settlingAMessageTriggersNoWakeUp() {
         AtomicInteger wakeUps = new AtomicInteger();
-        PartitionFeed counted = new PartitionFeed(queue, loop, wakeUps::incrementAndGet, share, () -> settings);
+        PartitionFeed counted = new PartitionFeed(queue, loop, wakeUps::incrementAndGet, share, limits, () -> settings);
         append("a");
         run(() -> counted.replenish(BATCH));
         StoredMessage message = onLoop(counted::next);

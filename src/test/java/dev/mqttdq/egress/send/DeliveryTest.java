@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.deadletter.DeadLetters;
 import dev.mqttdq.egress.feed.ConnectorContext;
 import dev.mqttdq.egress.feed.PartitionFeed;
@@ -12,6 +13,7 @@ import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.egress.feed.RetainedOrder;
 import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.DrainPace;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.egress.flow.RemoteLinks;
 import dev.mqttdq.egress.retry.HangUpEvidence;
 import dev.mqttdq.egress.retry.PublishFailure;
@@ -67,7 +69,8 @@ class DeliveryTest {
             BridgeSettingsBuilder.to(1).maxInflight(1).build(Path.of(""));
     private final MemoryQueue queue = new MemoryQueue();
     private final MemoryQueue deadLetters = new MemoryQueue();
-    private final PartitionFeed feed = new PartitionFeed(queue, loop, () -> {}, network.held(), () -> settings);
+    private final PartitionFeed feed = new PartitionFeed(
+            queue, loop, () -> {}, network.held(), HoldLimits.of(MemoryBudget.OF_PROCESS), () -> settings);
     private final PartitionFeeds feeds =
             new PartitionFeeds(List.of(new PartitionFeeds.Source(queue, false, List.of(), () -> false)), any -> feed);
 
@@ -81,6 +84,7 @@ class DeliveryTest {
                             false, 1 << 20, false, (any, drops) -> CompletableFuture.completedFuture(deadLetters)),
                     null,
                     new RemoteLinks(),
+                    HoldLimits.of(MemoryBudget.OF_PROCESS),
                     new LongAdder(),
                     new LongAdder(),
                     new LongAdder(),
