@@ -117,6 +117,16 @@ class RejectionScenariosTest {
     }
 
     @Test
+    void deniedTopicsWhoseMessagesHaveExpiredUseNoBudget() {
+        site.start(UP + "bridges.up.queue.max_age = 2m");
+        publishOnDeniedTopics();
+
+        site.run(ofMinutes(10));
+
+        assertThat(site.bridge("up").counts().dropByReason()).containsEntry("too_old", (long) DENIED_TOPICS);
+    }
+
+    @Test
     void aTopicThatIsRejectedBrieflyDoesNotQueueBehindTheDeniedOnes() {
         denyManyTopicsOnASlowLink("");
         site.run(ofHours(2));

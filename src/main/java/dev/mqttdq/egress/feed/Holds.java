@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import dev.mqttdq.egress.retry.RetryBudget;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.store.StoredMessage;
@@ -70,6 +71,10 @@ public final class Holds {
         /** The size of the packet if its retry is lasting; otherwise 0. */
         long lastingBytes;
 
+        /** The budget that has paid for the current retry; null if none has. */
+        @Nullable
+        RetryBudget paidBy;
+
         /** Ends the delay; null if only a call of {@link #retry} or {@link #release} ends the wait. */
         @Nullable
         Future<?> timer;
@@ -134,6 +139,7 @@ public final class Holds {
             entry.state = State.WAITING;
             entry.firstOffset = first.offset();
             entry.waits++;
+            entry.paidBy = null;
             entry.timer = delay == null ? null : loop.schedule(delay, () -> delayEnded(entry, why));
         }
     }
@@ -169,15 +175,16 @@ public final class Holds {
     }
 
     /**
-     * Begins a lasting retry that is due, and returns its bytes. Every second turn goes to the newest hold, so that a
-     * topic with a brief problem does not wait behind many that are denied for good.
+     * Begins a lasting retry that is due, and charges it to the budget. Every second turn goes to the newest hold, so
+     * that a topic with a brief problem does not wait behind many that are denied for good.
      */
-    public long retryLasting() {
+    public void retryLasting(RetryBudget budget) {
         isNewestsTurn = !isNewestsTurn;
         Entry next =
                 isNewestsTurn ? awaitingByAge.last() : awaitingBudget.iterator().next();
+        budget.spend(next.lastingBytes, loop.nanoTime());
+        next.paidBy = budget;
         retry(next.key, Hold.REJECTED);
-        return next.lastingBytes;
     }
 
     private void stopWaiting(Entry entry) {
@@ -223,6 +230,11 @@ public final class Holds {
             reports.get(why).remove(key);
         }
         stopWaiting(entry);
+        if (entry.paidBy != null) {
+            // Only a retry that leaves its key held is charged. Topics whose messages have expired would otherwise use
+            // up the turns of the others.
+            entry.paidBy.refund(entry.lastingBytes);
+        }
         onResume.accept(key);
     }
 

@@ -36,7 +36,16 @@ public final class RetryBudget {
 
     public void spend(long packetBytes, long now) {
         long savedNanos = Math.min(now - emptyAtNanos, CAPACITY * NANOS_PER_BYTE);
-        emptyAtNanos = now - savedNanos + Math.min(MAX_COST, packetBytes + OVERHEAD_BYTES) * NANOS_PER_BYTE;
+        emptyAtNanos = now - savedNanos + costNanos(packetBytes);
+    }
+
+    /** Reverses {@link #spend}. */
+    public void refund(long packetBytes) {
+        emptyAtNanos -= costNanos(packetBytes);
+    }
+
+    private static long costNanos(long packetBytes) {
+        return Math.min(MAX_COST, packetBytes + OVERHEAD_BYTES) * NANOS_PER_BYTE;
     }
 
     public void fill(long now) {

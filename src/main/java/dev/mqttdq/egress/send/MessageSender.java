@@ -182,7 +182,7 @@ public final class MessageSender extends Sender<Delivery> {
             budgetTurn = (budgetTurn + 1) % feeds.all().size();
             Holds holds = feeds.all().get(budgetTurn).holds();
             if (holds.hasLastingRetryDue()) {
-                retryBudget.spend(holds.retryLasting(), now());
+                holds.retryLasting(retryBudget);
             }
         }
     }
