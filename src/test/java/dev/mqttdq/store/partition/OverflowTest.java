@@ -25,6 +25,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
@@ -127,6 +129,26 @@ class OverflowTest {
             assertThat(queue.counters.drop()).isEqualTo(kept + 1_000 - keptNow);
             assertThat(numbers(queue.take((int) keptNow)))
                     .isEqualTo(LongStream.range(7_000 - keptNow, 7_000).boxed().toList());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reopeningAFullPartitionDropsNothing(boolean syncAlways) {
+        PartitionSettings settings = new PartitionSettings(MEGABYTE, MEGABYTE, syncAlways);
+        for (int round = 0; round < 4; round++) {
+            long kept;
+            try (QueueFixture queue = QueueFixture.open(directory, settings)) {
+                appendNumbered(queue, 0, 1_200);
+                for (int single = 0; single <= round; single++) {
+                    appendNumbered(queue, single, single + 1);
+                }
+                kept = queue.settledSnapshot().buffered();
+            }
+            try (QueueFixture queue = QueueFixture.open(directory, settings)) {
+                queue.take(1);
+                assertThat(queue.settledSnapshot().messages()).isEqualTo(kept);
+            }
         }
     }
 

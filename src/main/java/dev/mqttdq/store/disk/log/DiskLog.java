@@ -63,6 +63,12 @@ final class DiskLog implements PartitionLog {
      */
     private static final long JOURNAL_BYTES = 512 * 1024;
 
+    /**
+     * The most by which closing and reopening enlarges a log without a new message. Closing adds a chunk to the active
+     * segment, and records that only the journal has held get a file of their own.
+     */
+    private static final long REOPENING_BYTES = 32 * 1024;
+
     /** The resources that all logs of a process share. */
     record Context(
             InstantSource clock,
@@ -125,6 +131,12 @@ final class DiskLog implements PartitionLog {
     private boolean compactionDue = true;
     private long erasedBelow;
 
+    /**
+     * Whether the log may exceed its size limit by {@link #REOPENING_BYTES}. That lasts until the first append, so that
+     * a restart or rename of a full bridge drops nothing.
+     */
+    private boolean toleratesReopening;
+
     /** @param wakeUp makes the partition's thread check {@link #isReclaimDue} */
     DiskLog(PartitionDirectory directory, PartitionSettings settings, Context context, Runnable wakeUp) {
         this.directory = directory;
@@ -158,6 +170,8 @@ final class DiskLog implements PartitionLog {
                     context.newPressure(),
                     clock);
             automaticLimit.configure(settings);
+            toleratesReopening = hasFixedDroppingLimit(settings)
+                    && segments.totals().diskShare() - REOPENING_BYTES <= settings.maxTotalBytes();
         } catch (RuntimeException | OutOfMemoryError e) {
             if (opened != null) {
                 opened.close();
@@ -165,6 +179,10 @@ final class DiskLog implements PartitionLog {
             lock.close();
             throw e;
         }
+    }
+
+    private static boolean hasFixedDroppingLimit(PartitionSettings settings) {
+        return settings.growth() == PartitionSettings.Growth.NONE && !settings.waitsWhenFull();
     }
 
     private JournalFile.@Nullable Member joinJournal(Runnable wakeUp) {
@@ -225,7 +243,8 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public long sizeLimit(long guaranteedBytes) {
-        return automaticLimit.limit(guaranteedBytes);
+        long limit = automaticLimit.limit(guaranteedBytes);
+        return toleratesReopening ? limit + Math.min(REOPENING_BYTES, Long.MAX_VALUE - limit) : limit;
     }
 
     @Override
@@ -273,6 +292,7 @@ final class DiskLog implements PartitionLog {
 
     @Override
     public void reconfigure(PartitionSettings next) {
+        toleratesReopening &= hasFixedDroppingLimit(next) && next.maxTotalBytes() >= settings.maxTotalBytes();
         settings = next;
         journal.configure(next);
         segments.expectScatteredReads(next.groupLevels() > 0);
@@ -289,6 +309,7 @@ final class DiskLog implements PartitionLog {
     @Override
     public CompletableFuture<int[]> append(List<Append> batch) {
         long bytes = batch.stream().mapToLong(Append::bound).sum() + OVERHEAD_BYTES;
+        toleratesReopening = false;
         automaticLimit.check();
         requireRoom(bytes);
         try {
