@@ -355,6 +355,11 @@ final class ClientHandler extends SimpleChannelInboundHandler<MqttMessage> imple
     }
 
     @Override
+    public void subscriptionGranted(String topic) {
+        session.granted(topic);
+    }
+
+    @Override
     public List<AckTimer.Pending> pendingDeliveries() {
         return window.pendingDeliveries();
     }

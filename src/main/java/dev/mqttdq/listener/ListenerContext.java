@@ -56,6 +56,7 @@ record ListenerContext(
         loop.execute(() -> {
             List<MessageQueueSettings> queues = consumers.subscriptions().groupedQueues();
             sessions.forEachConnection(client -> client.refresh(queues));
+            reports().rulesChanged(access().get());
         });
     }
 

@@ -15,6 +15,7 @@ import dev.mqttdq.listener.publish.PublishQueue;
 import dev.mqttdq.listener.publish.PublishRefusal;
 import dev.mqttdq.listener.publish.RepeatedPublishes;
 import dev.mqttdq.listener.publish.StallTimer;
+import dev.mqttdq.listener.report.ClientReports;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.mqtt.packet.InboundPublish;
@@ -129,8 +130,13 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         return unacknowledged;
     }
 
+    /** Null if there was none, or if it has been corrected. */
     ListenerView.@Nullable LastRefusal lastRefusal() {
-        return lastRefusal;
+        ListenerView.LastRefusal refusal = lastRefusal;
+        return refusal == null
+                        || ClientReports.isAllowedNow(refusal, context.access().get())
+                ? null
+                : refusal;
     }
 
     void ifConnected(Consumer<ClientHandler> action) {
@@ -390,8 +396,13 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
 
     @Override
     public void notStored(String topic, PublishRefusal refusal, boolean closes) {
-        PublishRefusal exact = refusal.equals(PublishRefusal.DENIED) ? denial(topic, closes) : refusal;
-        lastRefusal = context.reports().refusedPublish(name, topic, publishes.destinations(topic), exact, closes);
+        PublishRefusal exact = refusal;
+        Integer rule = null;
+        if (refusal.equals(PublishRefusal.DENIED)) {
+            rule = context.access().get().publishDenial(name, topic);
+            exact = denial(topic, rule != null, closes);
+        }
+        lastRefusal = context.reports().refusedPublish(name, topic, publishes.destinations(topic), exact, rule, closes);
         ifConnected(client -> client.publishes().refused().count(context.loop().nanoTime()));
     }
 
@@ -400,7 +411,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
      * intended only if the connection stays open. If the denial closes the connection, the client reconnects and
      * resends the message for ever, and the operator should know that.
      */
-    private PublishRefusal denial(String topic, boolean closes) {
+    private PublishRefusal denial(String topic, boolean byRule, boolean closes) {
         AccessControl access = context.access().get();
         if (access.locksOut(name, true, topic)) {
             return PublishRefusal.LOCKED_OUT;
@@ -408,7 +419,7 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
         if (closes) {
             return PublishRefusal.DENIED;
         }
-        boolean intended = access.deniesPublishingByRule(name, topic) || topic.startsWith(ClientPublishes.BRIDGE_STATE);
+        boolean intended = byRule || topic.startsWith(ClientPublishes.BRIDGE_STATE);
         return intended ? PublishRefusal.DENY_RULE : PublishRefusal.NO_RULE;
     }
 
@@ -425,6 +436,13 @@ final class Session implements PublishQueue.Owner, MissingSubscriptions.Client {
     @Override
     public void skipped() {
         context.reports().skipped();
+    }
+
+    /** Forgets an earlier refusal of this subscription. */
+    void granted(String topic) {
+        if (lastRefusal != null && ClientReports.isOfSubscription(lastRefusal, topic)) {
+            lastRefusal = null;
+        }
     }
 
     void refused(ListenerView.LastRefusal refusal) {

@@ -14,7 +14,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param problem Why a port is closed although it is enabled
  * @param connectionCount All authenticated connections, of which the list may be a part
  * @param refusedPublishes Since the start
- * @param lastRefusal Of any client, connected or not
+ * @param lastRefusal Of any client, connected or not. A refusal is no longer listed once it has been corrected
  * @param connections By user name and client ID
  * @param tlsPort Absent without TLS; the same as port if there is no plain port
  * @param refusedLogins The latest 20 that differ in user, address or reason, newest first
@@ -71,6 +71,8 @@ public record ListenerView(
     /**
      * @param username Absent for an anonymous client
      * @param topic Of the message or subscription; absent if the packet could not be read
+     * @param action {@code subscribe} or {@code publish}; absent if the packet could not be read
+     * @param rule The index in {@code listener.rules} of the deny rule that has matched; absent if none has
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record LastRefusal(
@@ -78,5 +80,7 @@ public record ListenerView(
             String clientid,
             @Nullable String username,
             @Nullable String topic,
-            String reason) {}
+            String reason,
+            @Nullable String action,
+            @Nullable Integer rule) {}
 }

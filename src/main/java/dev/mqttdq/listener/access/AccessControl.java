@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
@@ -202,7 +201,7 @@ public final class AccessControl {
         if (!scopes.contains(QueueTopic.Scope.UNGROUPED)) {
             return Set.of();
         }
-        if (deniesSomeGroup(client, topic)) {
+        if (groupDenial(client, topic).isPresent()) {
             scopes.remove(QueueTopic.Scope.ALL_GROUPS);
         }
         return scopes;
@@ -262,14 +261,18 @@ public final class AccessControl {
                 .anyMatch(topic -> scopes(client, topic).contains(whole));
     }
 
-    /** Whether a rule denies some groups before another allows the whole queue. */
-    private boolean deniesSomeGroup(ClientName client, QueueTopic topic) {
+    /** The rule that denies some groups before another allows the whole queue. */
+    private Optional<Rule> groupDenial(ClientName client, QueueTopic topic) {
         FilterLevels queue = new FilterLevels(topic.aclTopic());
         FilterLevels groups = new FilterLevels(topic.aclGroups());
-        return !client.isInstance()
-                && rules.stream()
-                        .takeWhile(entry -> !entry.concerns(client, false, queue))
-                        .anyMatch(entry -> !entry.rule.allow() && entry.concerns(client, false, groups));
+        if (client.isInstance()) {
+            return Optional.empty();
+        }
+        return rules.stream()
+                .takeWhile(entry -> !entry.concerns(client, false, queue))
+                .filter(entry -> !entry.rule.allow() && entry.concerns(client, false, groups))
+                .findFirst()
+                .map(CompiledRule::rule);
     }
 
     /** Whether the client may publish to this topic. */
@@ -292,12 +295,6 @@ public final class AccessControl {
         return rule != null && rule.allow();
     }
 
-    /** Whether publishing is denied by an explicit deny rule, rather than because no rule matches. */
-    public boolean deniesPublishingByRule(ClientName client, String topic) {
-        Rule rule = firstMatch(client, true, topic);
-        return rule != null && !rule.allow();
-    }
-
     /** Whether the deciding rule denies this user by name, which shows that the operator intends the refusal. */
     public boolean locksOut(ClientName client, boolean publish, String filter) {
         Rule rule = firstMatch(client, publish, filter);
@@ -312,12 +309,23 @@ public final class AccessControl {
                 && rule.username().equals(client.username());
     }
 
-    /** The index of the first rule that matches this subscription, if that is a deny rule; otherwise empty. */
-    public OptionalInt denyingRule(ClientName client, String filter) {
-        Rule rule = firstMatch(client, false, filter);
-        return rule == null || rule.allow()
-                ? OptionalInt.empty()
-                : OptionalInt.of(settings.rules().indexOf(rule));
+    /** The index of the deny rule that refuses this publish; null if it is allowed, or if no rule matches. */
+    public @Nullable Integer publishDenial(ClientName client, String topic) {
+        Rule rule = firstMatch(client, true, topic);
+        return rule == null || rule.allow() ? null : settings.rules().indexOf(rule);
+    }
+
+    /**
+     * The index of the deny rule that explains why this subscription was refused: the first match, or else one for its
+     * plain filter or for some of its groups. Null if there is none.
+     */
+    public @Nullable Integer subscriptionDenial(ClientName client, String filter) {
+        return Optional.ofNullable(firstMatch(client, false, filter))
+                .filter(rule -> !rule.allow())
+                .or(() -> QueueTopic.parse(filter)
+                        .flatMap(topic -> plainDenial(client, topic).or(() -> groupDenial(client, topic))))
+                .map(settings.rules()::indexOf)
+                .orElse(null);
     }
 
     private @Nullable Rule firstMatch(ClientName client, boolean publish, String filter) {

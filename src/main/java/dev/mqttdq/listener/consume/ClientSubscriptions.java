@@ -143,7 +143,7 @@ public final class ClientSubscriptions {
                 // MQTT 3.1.1 has only one failure code (section 3.9.3).
                 code = mqtt5 ? rejection.code() : SubAck.UNSPECIFIED_ERROR;
             } else {
-                context.reports().grantedSubscription(client.toString(), topic);
+                reportGranted(topic);
             }
             codes.add(Byte.toUnsignedInt(code.byteValue()));
         }
@@ -157,31 +157,28 @@ public final class ClientSubscriptions {
                 new MqttSubAckPayload(codes));
     }
 
-    private void reportRefusal(String topic, Rejection rejection) {
-        connection.subscriptionRefused(context.reports()
-                .refusedSubscription(
-                        client,
-                        topic,
-                        queuesMeantBy(topic),
-                        rejection.reason(),
-                        adviceOn(topic, rejection),
-                        isLockedOut(topic)));
+    private void reportGranted(String topic) {
+        context.reports().grantedSubscription(client, topic);
+        connection.subscriptionGranted(topic);
     }
 
-    /**
-     * The advice for the operator about a rejected subscription. It names the deny rule that caused the rejection, if
-     * there is one. The client never sees this text.
-     */
-    private String adviceOn(String asked, Rejection rejection) {
-        if (!rejection.equals(Rejection.NOT_ALLOWED)) {
-            return rejection.advice();
+    private void reportRefusal(String topic, Rejection rejection) {
+        Integer rule = rejection.equals(Rejection.NOT_ALLOWED) ? denyingRule(topic) : null;
+        // Only the operator sees the advice. The client must not learn about the rules.
+        String advice = rejection.advice();
+        if (rule != null) {
+            advice = "The deny rule listener.rules[" + rule + "] matches first; change it, or the client's topic";
         }
+        connection.subscriptionRefused(context.reports()
+                .refusedSubscription(
+                        client, topic, queuesMeantBy(topic), rejection.reason(), rule, advice, isLockedOut(topic)));
+    }
+
+    private @Nullable Integer denyingRule(String asked) {
         return aclTopics(asked)
-                .flatMapToInt(topic -> context.access().get().denyingRule(client, topic).stream())
-                .mapToObj(index ->
-                        "The deny rule listener.rules[" + index + "] matches first; change it, or the client's topic")
+                .flatMap(topic -> Stream.ofNullable(context.access().get().subscriptionDenial(client, topic)))
                 .findFirst()
-                .orElse(rejection.advice());
+                .orElse(null);
     }
 
     private @Nullable Rejection subscribe(String asked, Options options) {
@@ -452,11 +449,17 @@ public final class ClientSubscriptions {
             if (Resolution.isPlain(entry.getKey())) {
                 Resolution now = resolve(entry.getKey(), () -> queues);
                 changed |= !now.equals(known.resolution);
+                if (known.resolution instanceof Rejection && now instanceof Resolution.Granted) {
+                    reportGranted(entry.getKey());
+                }
                 entry.setValue(new Subscribed(known.options, now));
             } else if (known.resolution instanceof Rejection) {
                 // resubscribe changes the map that is being iterated. That is safe, because it only replaces the value
                 // of an existing key.
-                changed |= resubscribe(entry.getKey(), known.options) == null;
+                if (resubscribe(entry.getKey(), known.options) == null) {
+                    changed = true;
+                    reportGranted(entry.getKey());
+                }
             }
         }
         if (changed) {

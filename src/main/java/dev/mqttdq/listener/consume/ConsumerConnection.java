@@ -15,6 +15,8 @@ public interface ConsumerConnection {
 
     void subscriptionRefused(ListenerView.LastRefusal refusal);
 
+    void subscriptionGranted(String topic);
+
     boolean isClosed();
 
     void disconnect(Disconnect reason);

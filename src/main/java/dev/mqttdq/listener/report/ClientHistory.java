@@ -2,6 +2,7 @@ package dev.mqttdq.listener.report;
 
 import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.message.Labelled;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.response.queue.ClientActivity;
 import dev.mqttdq.response.queue.ClientActivity.Refused;
@@ -9,9 +10,9 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientHistory {
 
-    public enum Action {
+    public enum Action implements Labelled {
         LOGIN,
         SUBSCRIBE,
         PUBLISH
@@ -62,15 +63,33 @@ public final class ClientHistory {
             @Nullable String username,
             @Nullable String clientId,
             @Nullable String topic,
-            String reason) {
+            String reason,
+            @Nullable Integer rule) {
         Refused refusal = new Refused(
                 clock.instant(),
-                action.name().toLowerCase(Locale.ROOT),
+                action.label(),
                 printable(username),
                 printable(clientId),
                 printable(topic),
-                Printable.of(reason));
+                Printable.of(reason),
+                rule);
         record(username, clientId, (tables, name) -> tables.add(name, action, refusal));
+    }
+
+    /** Forgets a client's refused subscription to this topic. */
+    synchronized void granted(@Nullable String username, String clientId, String topic) {
+        record(
+                username,
+                clientId,
+                (tables, name) -> tables.of(Action.SUBSCRIBE)
+                        .computeIfPresent(
+                                name, (same, refusal) -> Printable.of(topic).equals(refusal.topic()) ? null : refusal));
+    }
+
+    /** Forgets the refused publishes that match. */
+    synchronized void forgetPublishes(Predicate<Refused> which) {
+        byUser.of(Action.PUBLISH).values().removeIf(which);
+        byClientId.of(Action.PUBLISH).values().removeIf(which);
     }
 
     private static @Nullable String printable(@Nullable String text) {
@@ -117,8 +136,11 @@ public final class ClientHistory {
         }
 
         void add(String name, Action action, Refused refusal) {
-            refusals.computeIfAbsent(action, any -> new BoundedMap<>(maxRefusals))
-                    .putLast(name, refusal);
+            of(action).putLast(name, refusal);
+        }
+
+        BoundedMap<String, Refused> of(Action action) {
+            return refusals.computeIfAbsent(action, any -> new BoundedMap<>(maxRefusals));
         }
 
         ClientActivity find(String name, boolean hasAccount) {

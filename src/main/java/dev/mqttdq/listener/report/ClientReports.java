@@ -4,6 +4,7 @@ import dev.mqttdq.cache.BoundedMap;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.ingress.direct.ClientProblems;
 import dev.mqttdq.ingress.direct.ListenerSources;
+import dev.mqttdq.listener.access.AccessControl;
 import dev.mqttdq.listener.access.ClientName;
 import dev.mqttdq.listener.access.Refusal;
 import dev.mqttdq.listener.publish.Destination;
@@ -80,7 +81,6 @@ public final class ClientReports {
     private final Map<Outcome, Counter> refused = new EnumMap<>(Outcome.class);
     private final ClientHistory history = new ClientHistory(MemoryBudget.OF_PROCESS, clock);
     private final Map<String, ListenerView.RefusedLogin> recentLogins = new BoundedMap<>(LISTED_LOGINS);
-    private volatile ListenerView.@Nullable LastRefusal lastRefusal;
 
     /** The rate limits of the other log lines, by kind of warning or by format string. */
     private final Map<String, RepeatedWarning> warnings = new ConcurrentHashMap<>();
@@ -163,7 +163,7 @@ public final class ClientReports {
      */
     public synchronized void listRefusedLogin(
             @Nullable String username, @Nullable String clientId, InetSocketAddress from, String reason) {
-        history.refused(ClientHistory.Action.LOGIN, username, clientId, null, reason);
+        history.refused(ClientHistory.Action.LOGIN, username, clientId, null, reason, null);
         String user = username == null ? null : Printable.of(username);
         String address = from.getAddress().getHostAddress();
         String key = address + " " + reason + " " + user;
@@ -182,7 +182,7 @@ public final class ClientReports {
     }
 
     public ListenerView.@Nullable LastRefusal lastRefusal() {
-        return lastRefusal;
+        return recent.latest();
     }
 
     public void resendRequested(ClientName client, String cause) {
@@ -245,17 +245,24 @@ public final class ClientReports {
     /**
      * Counts, logs and lists a refused message, and shows it in the status unless a deny rule intends it.
      *
+     * @param rule the index of the deny rule that has matched; null if none has
      * @param closes whether the refusal closes the connection, so that the client is likely to resend the message for
      *     ever
      */
     public ListenerView.LastRefusal refusedPublish(
-            ClientName name, String topic, List<Destination> route, PublishRefusal refusal, boolean closes) {
+            ClientName name,
+            String topic,
+            List<Destination> route,
+            PublishRefusal refusal,
+            @Nullable Integer rule,
+            boolean closes) {
         String client = name.toString();
         String user = name.username();
         Outcome outcome = refusal.outcome();
         Objects.requireNonNull(refused.get(outcome)).increment();
-        String event = "refused a message for " + Printable.of(topic) + " from " + Printable.of(client)
-                + (closes ? " and disconnected it: " : ": ") + refusal.reason();
+        String event = refusalOfMessage(client, Printable.of(topic))
+                + (closes ? " and disconnected it: " : ": ")
+                + refusal.reason();
         log(warningOf(new Origin(outcome, refusal.isIntended(), user, client)), event + ". " + refusal.advice());
         if (!refusal.isIntended()) {
             unintended.increment();
@@ -273,20 +280,59 @@ public final class ClientReports {
                     flowsOf(route),
                     nanoTime.getAsLong());
         }
-        history.refused(ClientHistory.Action.PUBLISH, user, name.clientId(), topic, refusal.reason());
-        return listRefusal(name, topic, refusal.shortReason());
+        history.refused(ClientHistory.Action.PUBLISH, user, name.clientId(), topic, refusal.reason(), rule);
+        return listRefusal(name, ClientHistory.Action.PUBLISH.label(), topic, refusal.shortReason(), rule);
+    }
+
+    private static String refusalOfMessage(String client, String shownTopic) {
+        return "refused a message for " + shownTopic + " from " + Printable.of(client);
+    }
+
+    /**
+     * Removes the publishes that these rules allow from the lists and the status, so that a corrected client does not
+     * look refused. They remain in the counters and the log.
+     */
+    public void rulesChanged(AccessControl access) {
+        for (ListenerView.LastRefusal corrected : recent.remove(refusal -> isAllowedNow(refusal, access))) {
+            String client = new ClientName(corrected.username(), corrected.clientid()).toString();
+            problems.remove(
+                    client, "the listener " + refusalOfMessage(client, Objects.requireNonNull(corrected.topic())));
+        }
+        history.forgetPublishes(refusal -> {
+            ClientName client = new ClientName(refusal.username(), Objects.toString(refusal.clientid(), ""));
+            return isAllowedNow(client, refusal.topic(), refusal.reason(), access);
+        });
+    }
+
+    /** Whether earlier rules have denied this publish, and these allow it. */
+    public static boolean isAllowedNow(ListenerView.LastRefusal refusal, AccessControl access) {
+        ClientName client = new ClientName(refusal.username(), refusal.clientid());
+        return ClientHistory.Action.PUBLISH.label().equals(refusal.action())
+                && isAllowedNow(client, refusal.topic(), refusal.reason(), access);
+    }
+
+    private static boolean isAllowedNow(
+            ClientName client, @Nullable String topic, String reason, AccessControl access) {
+        return topic != null
+                && reason.startsWith(PublishRefusal.DENIED.reason())
+                && access.allowsPublishing(client, topic);
+    }
+
+    public static boolean isOfSubscription(ListenerView.LastRefusal refusal, String topic) {
+        return ClientHistory.Action.SUBSCRIBE.label().equals(refusal.action())
+                && Printable.of(topic).equals(refusal.topic());
     }
 
     /** Lists a packet that is refused before its topic is known. */
     public ListenerView.LastRefusal refusedPacket(ClientName name, String reason) {
-        return listRefusal(name, null, reason);
+        return listRefusal(name, null, null, reason, null);
     }
 
-    private ListenerView.LastRefusal listRefusal(ClientName name, @Nullable String topic, String reason) {
+    private ListenerView.LastRefusal listRefusal(
+            ClientName name, @Nullable String action, @Nullable String topic, String reason, @Nullable Integer rule) {
         String shownTopic = topic == null ? null : Printable.of(topic);
-        ListenerView.LastRefusal refusal =
-                new ListenerView.LastRefusal(clock.instant(), name.clientId(), name.username(), shownTopic, reason);
-        lastRefusal = refusal;
+        ListenerView.LastRefusal refusal = new ListenerView.LastRefusal(
+                clock.instant(), name.clientId(), name.username(), shownTopic, reason, action, rule);
         recent.add(refusal);
         return refusal;
     }
@@ -324,17 +370,24 @@ public final class ClientReports {
      * Counts, logs and lists a refused subscription.
      *
      * @param queues the queues that the topic refers to, whose status shows the refusal; empty if it refers to none
+     * @param rule the index of the deny rule that has matched; null if none has
      * @param intended whether a deny rule names the client's user, in which case the status does not show the refusal
      */
     public ListenerView.LastRefusal refusedSubscription(
-            ClientName name, String topic, List<String> queues, String reason, String advice, boolean intended) {
+            ClientName name,
+            String topic,
+            List<String> queues,
+            String reason,
+            @Nullable Integer rule,
+            String advice,
+            boolean intended) {
         refusedSubscriptions.increment();
-        history.refused(ClientHistory.Action.SUBSCRIBE, name.username(), name.clientId(), topic, reason);
+        history.refused(ClientHistory.Action.SUBSCRIBE, name.username(), name.clientId(), topic, reason, rule);
         warnFormatted("%s cannot subscribe to %s: %s", name, topic, reason);
         if (!intended) {
             showRefusedSubscription(name.toString(), topic, queues, reason, advice);
         }
-        return listRefusal(name, topic, reason);
+        return listRefusal(name, ClientHistory.Action.SUBSCRIBE.label(), topic, reason, rule);
     }
 
     private void showRefusedSubscription(
@@ -348,9 +401,13 @@ public final class ClientReports {
         return "the listener refused the subscription of " + Printable.of(client) + " to " + Printable.of(topic) + ": ";
     }
 
-    /** Removes the status warning about an earlier refusal of this subscription. */
-    public void grantedSubscription(String client, String topic) {
+    /** Removes an earlier refusal of this subscription from the lists and the status. */
+    public void grantedSubscription(ClientName name, String topic) {
+        String client = name.toString();
         problems.remove(client, refusalOf(client, topic));
+        recent.remove(refusal -> name.equals(new ClientName(refusal.username(), refusal.clientid()))
+                && isOfSubscription(refusal, topic));
+        history.granted(name.username(), name.clientId(), topic);
     }
 
     /**

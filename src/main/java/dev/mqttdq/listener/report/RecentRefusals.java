@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The latest refusals of each client. The list is bounded in such a way that one client or user with many refusals does
@@ -47,6 +48,18 @@ public final class RecentRefusals {
 
     private void removeOldest(Predicate<LastRefusal> which) {
         newestFirst.stream().filter(which).reduce((newer, older) -> older).ifPresent(newestFirst::remove);
+    }
+
+    /** Removes the refusals that match, and returns them. */
+    synchronized List<LastRefusal> remove(Predicate<LastRefusal> which) {
+        List<LastRefusal> removed = newestFirst.stream().filter(which).toList();
+        newestFirst.removeAll(removed);
+        return removed;
+    }
+
+    /** The newest refusal; null if there is none. */
+    synchronized @Nullable LastRefusal latest() {
+        return newestFirst.isEmpty() ? null : newestFirst.get(0);
     }
 
     /** Newest first. */

@@ -30,6 +30,7 @@ public record ClientActivity(
     /**
      * @param action {@code login}, {@code subscribe} or {@code publish}
      * @param username Of a login, as the client claimed it
+     * @param rule The index in {@code listener.rules} of the deny rule that has matched; absent if none has
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Refused(
@@ -38,7 +39,8 @@ public record ClientActivity(
             @Nullable String username,
             @Nullable String clientid,
             @Nullable String topic,
-            String reason) {}
+            String reason,
+            @Nullable Integer rule) {}
 
     public ClientActivity plus(ClientActivity other) {
         return new ClientActivity(

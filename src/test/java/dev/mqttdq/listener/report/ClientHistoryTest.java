@@ -18,13 +18,13 @@ class ClientHistoryTest {
     @Test
     void failedLoginsAndRandomClientIdsAreBoundedAndDisplaceNoUser() {
         history.loggedIn("pump", "").run();
-        history.refused(Action.SUBSCRIBE, "pump", "1", "a", "denied");
-        history.refused(Action.PUBLISH, "pump", "1", "b", "denied");
+        history.refused(Action.SUBSCRIBE, "pump", "1", "a", "denied", null);
+        history.refused(Action.PUBLISH, "pump", "1", "b", "denied", null);
 
         for (int i = 0; i < 1_000; i++) {
-            history.refused(Action.LOGIN, "name-" + i, null, null, "bad credentials");
+            history.refused(Action.LOGIN, "name-" + i, null, null, "bad credentials", null);
             history.loggedIn("fan", "name-" + i);
-            history.refused(Action.SUBSCRIBE, "fan", "name-" + i, "a", "denied");
+            history.refused(Action.SUBSCRIBE, "fan", "name-" + i, "a", "denied", null);
         }
 
         assertThat(history.of("pump", false).lastDisconnect()).isNotNull();

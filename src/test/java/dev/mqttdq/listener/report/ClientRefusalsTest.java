@@ -29,10 +29,11 @@ class ClientRefusalsTest {
                     "flood/1",
                     List.of(),
                     PublishRefusal.LOCKED_OUT,
+                    0,
                     true);
         }
 
-        reports.refusedPublish(new ClientName("pump", "7"), "typo/1", List.of(), PublishRefusal.NO_RULE, false);
+        reports.refusedPublish(new ClientName("pump", "7"), "typo/1", List.of(), PublishRefusal.NO_RULE, null, false);
 
         assertThat(output.getOut()).contains("typo/1 from pump/7");
         assertThat(output.getOut().lines().filter(line -> line.contains("flood/1")))
@@ -45,12 +46,14 @@ class ClientRefusalsTest {
         sources.attach("readings", new FakeRouting.Store());
         ClientReports reports = new ClientReports(sources.problems(), new SimpleMeterRegistry(), () -> 0);
 
-        reports.refusedSubscription(new ClientName("pump", "7"), "broadcast", List.of(), "no queue", "advice", false);
-        reports.refusedSubscription(new ClientName("pump", "7"), "time", List.of(), "no queue", "advice", false);
+        reports.refusedSubscription(
+                new ClientName("pump", "7"), "broadcast", List.of(), "no queue", null, "advice", false);
+        reports.refusedSubscription(new ClientName("pump", "7"), "time", List.of(), "no queue", null, "advice", false);
         assertThat(sources.problems().recent(0)).hasSize(1);
         assertThat(sources.bridgesMayMissMessages(0)).isFalse();
 
-        reports.refusedSubscription(new ClientName("fan", "2"), "broadcast", List.of(), "no queue", "advice", false);
+        reports.refusedSubscription(
+                new ClientName("fan", "2"), "broadcast", List.of(), "no queue", null, "advice", false);
         assertThat(sources.bridgesMayMissMessages(0)).isTrue();
     }
 
@@ -58,11 +61,11 @@ class ClientRefusalsTest {
     void theListKeepsTheRefusalsOfOthers() {
         RecentRefusals recent = new RecentRefusals();
         for (int i = 0; i < 5; i++) {
-            recent.add(new LastRefusal(Instant.EPOCH, "7", "pump", "typo/" + i, "denied"));
+            recent.add(new LastRefusal(Instant.EPOCH, "7", "pump", "typo/" + i, "denied", "publish", null));
         }
 
         for (int i = 0; i < 1_000; i++) {
-            recent.add(new LastRefusal(Instant.EPOCH, "id-" + i, "stolen", "a", "denied"));
+            recent.add(new LastRefusal(Instant.EPOCH, "id-" + i, "stolen", "a", "denied", "publish", null));
         }
 
         assertThat(recent.all()).hasSize(30).extracting(LastRefusal::topic).endsWith("typo/4", "typo/3", "typo/2");
