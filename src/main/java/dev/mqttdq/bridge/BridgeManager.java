@@ -20,6 +20,7 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.lifecycle.LifecycleManager;
 import dev.mqttdq.lifecycle.LifecycleManager.Times;
 import dev.mqttdq.lifecycle.MonthlyTraffic;
+import dev.mqttdq.lifecycle.StoredPause;
 import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.client.ConnectDelay;
@@ -517,6 +518,13 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
 
     private List<LogId> inUse() {
         return all().values().stream().map(ManagedBridge::directory).toList();
+    }
+
+    @Override
+    public Optional<Pause> storedPause(String bridge) {
+        StoredPause stored = ManagedBridge.pauseOf(bridge, context.engine());
+        stored.load();
+        return Optional.ofNullable(stored.get());
     }
 
     @Override

@@ -82,6 +82,9 @@ public interface BridgeOperations {
     /** Queues on disk that belong to no configured bridge, by bridge and directory. */
     List<OrphanQueue> orphans();
 
+    /** The pause that is stored under this name, also if its bridge was removed or disabled. It reads the disk. */
+    Optional<Pause> storedPause(String bridge);
+
     /** Opens the orphaned queues of this name and counts their messages, including dead letters. */
     long orphanedMessages(String bridge);
 

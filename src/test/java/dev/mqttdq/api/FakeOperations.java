@@ -97,6 +97,11 @@ final class FakeOperations implements BridgeOperations, QueueContents {
     }
 
     @Override
+    public Optional<Pause> storedPause(String bridge) {
+        return Optional.empty();
+    }
+
+    @Override
     public synchronized long orphanedMessages(String bridge) {
         if (orphans.stream().noneMatch(orphan -> orphan.bridge().equals(bridge))) {
             throw new UnknownBridgeException(bridge);

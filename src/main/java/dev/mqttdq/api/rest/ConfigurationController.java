@@ -27,6 +27,7 @@ import dev.mqttdq.message.TopicPrefix;
 import dev.mqttdq.message.TopicTemplate;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.response.ApiError;
+import dev.mqttdq.store.StorageException;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.engine.OrphanQueue;
 import jakarta.servlet.http.HttpServletRequest;
@@ -38,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -210,6 +212,7 @@ class ConfigurationController {
                 Stream.of(
                                 change.losses().stream(),
                                 messagesOf(before, change),
+                                inheritedPauses(change),
                                 change.access().notices().stream(),
                                 change.notices().stream().map(Notice::text))
                         .flatMap(texts -> texts)
@@ -287,6 +290,27 @@ class ConfigurationController {
                         .map(bridge -> "bridges.%s recovers its orphaned queue %s with %s messages"
                                 .formatted(bridge.name(), orphan, operations.orphanedMessages(orphan))));
         return Stream.concat(known, orphaned);
+    }
+
+    /** Names the added bridges that will send nothing, because a pause outlasts the removal or rename of its bridge. */
+    private Stream<String> inheritedPauses(ConfigurationWriter.Change change) {
+        return change.diff().bridges(Kind.ADDED).stream()
+                .filter(name -> Objects.requireNonNull(change.next().bridges().get(name))
+                        .enable())
+                .flatMap(name -> inheritedPause(name, change.renamed().getOrDefault(name, name)).stream());
+    }
+
+    private Optional<String> inheritedPause(String name, String former) {
+        try {
+            return operations
+                    .storedPause(name)
+                    .or(() -> operations.storedPause(former))
+                    .map(pause -> "bridges.%s starts paused (%s); resume it to send messages"
+                            .formatted(name, pause.origin()));
+        } catch (StorageException e) {
+            // The change may already be saved, so a failing disk must not turn the response into an error.
+            return Optional.of("bridges.%s may be paused, which cannot be read: %s".formatted(name, e.getMessage()));
+        }
     }
 
     private static Optional<String> messagesOf(String bridge, long count, ConfigurationWriter.Change change) {
