@@ -53,8 +53,6 @@ final class ExportReader {
 
     private static final int MAX_TOKENS = 500_000;
 
-    private static final String NOT_UTF_8 = "it is not UTF-8 text; save the file as UTF-8";
-
     /**
      * A stand-in for the longest record key that the store can add to an imported message, for the size check. The 40
      * characters leave room for the stream ID of a bridge that sends batches.
@@ -151,11 +149,15 @@ final class ExportReader {
         if (lines.startsWith(0x1f, 0x8b)) {
             throw invalid("the file is compressed with gzip; give it a name that ends in .gz, or decompress it");
         }
+        // The parser reports a picture or an archive as a wrong encoding too, but saving that as UTF-8 would not help.
+        String notUtf8 = lines.startsLikeJson()
+                ? "it is not UTF-8 text; save the file as UTF-8"
+                : "it is not JSON text, so the file is no export; if it is an archive such as ZIP, extract it first";
         try (JsonParser parser = format.json.createParser(lines)) {
             // Jackson uses a Reader only if it has detected an encoding other than UTF-8. That is rejected, because the
             // lines are split by bytes.
             if (parser.streamReadInputSource() instanceof Reader) {
-                throw invalid(NOT_UTF_8);
+                throw invalid(notUtf8);
             }
             if (parser.nextToken() == JsonToken.START_ARRAY) {
                 throw invalid(
@@ -175,15 +177,15 @@ final class ExportReader {
             if (e instanceof JacksonIOException && lines.failure != null) {
                 throw lines.failure;
             }
-            throw new InvalidLineException(line, cause(e), e);
+            throw new InvalidLineException(line, cause(e, notUtf8), e);
         }
     }
 
     /** Describes a parse failure in our own words, because the parser's message would quote the payload. */
-    private String cause(JacksonException failure) {
+    private String cause(JacksonException failure, String notUtf8) {
         if (failure instanceof JacksonIOException
                 || String.valueOf(failure.getOriginalMessage()).startsWith("Invalid UTF-8")) {
-            return NOT_UTF_8;
+            return notUtf8;
         }
         if (!String.valueOf(failure.getOriginalMessage()).startsWith("Unexpected end-of-input")) {
             return "it is not valid JSON; the line is damaged, or the file is no export";
@@ -316,6 +318,9 @@ final class ExportReader {
 
     /** Presents each line, with its line feed, as a stream that ends there. */
     private static final class Lines extends InputStream {
+        /** The bytes of white space and of byte order marks, and the zero bytes of UTF-16 and UTF-32. */
+        private static final String BEFORE_JSON = " \t\r\n\0\u00ef\u00bb\u00bf\u00fe\u00ff";
+
         private final InputStream input;
         private final byte[] buffer = new byte[16 << 10];
         private int position;
@@ -346,6 +351,20 @@ final class ExportReader {
         /** Whether the line starts with these two bytes. It is false if they are not both in the buffer yet. */
         boolean startsWith(int first, int second) {
             return limit - position >= 2 && buffer[position] == (byte) first && buffer[position + 1] == (byte) second;
+        }
+
+        /**
+         * Whether the line starts with a JSON object or array in any encoding of Unicode, as far as it is in the
+         * buffer.
+         */
+        boolean startsLikeJson() {
+            for (int index = position; index < limit; index++) {
+                int next = Byte.toUnsignedInt(buffer[index]);
+                if (BEFORE_JSON.indexOf(next) < 0) {
+                    return next == '{' || next == '[';
+                }
+            }
+            return true;
         }
 
         private boolean fill() throws IOException {

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -112,7 +113,7 @@ final class ExportFile {
     }
 
     private static boolean isCompressed(Path file) {
-        return file.toString().endsWith(".gz");
+        return file.toString().toLowerCase(Locale.ROOT).endsWith(".gz");
     }
 
     /**

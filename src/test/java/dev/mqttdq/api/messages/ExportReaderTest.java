@@ -32,6 +32,7 @@ import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.json.JsonMapper;
 
 class ExportReaderTest {
@@ -160,6 +161,14 @@ class ExportReaderTest {
     void namesWindows1252() {
         assertThatThrownBy(() -> read(LINE.replace("21.5", "21°C").getBytes(Charset.forName("windows-1252"))))
                 .hasMessageStartingWith("Line 1: it is not UTF-8 text");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"89504e470d0a1a0a", "ffd8ffe000104a464946", "504b030414000808080085a3", "0000002066747970"})
+    void aPictureOrAnArchiveIsNoExport(String start) {
+        assertThatThrownBy(() -> read(HexFormat.of().parseHex(start)))
+                .hasMessageContaining("the file is no export")
+                .hasMessageNotContaining("UTF-8");
     }
 
     @Test
