@@ -335,7 +335,8 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
                         counters.drop(DropReason.DELETED),
                         counters.drop(DropReason.TOO_OLD),
                         counters.skippedOutcomes().sum(),
-                        counters.drop(DropReason.EXPORTED)),
+                        counters.drop(DropReason.EXPORTED),
+                        counters.drop(DropReason.RESENT)),
                 paused,
                 session.notices());
     }

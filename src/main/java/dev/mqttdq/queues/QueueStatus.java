@@ -224,7 +224,7 @@ final class QueueStatus {
         }
         boolean needsConsumers =
                 queue.settings().expectsConsumers() && !queue.settings().holdsOutcomes();
-        if (needsConsumers && isUnread) {
+        if (needsConsumers && isUnread && !queue.isDeadLetterQueue()) {
             found.add(Kind.NO_CONSUMERS.with("the queue has a backlog, and no consumer is connected"));
         }
         return found;

@@ -62,7 +62,9 @@ public enum DropReason implements Labelled {
     /** An operator removed it after saving it in an export. */
     EXPORTED(Trait.INTENDED, Trait.BY_OPERATOR),
     /** It could not be delivered within the bridge's {@code deadline}, or its age is unknown. */
-    LATE(Trait.INTENDED, Trait.DEAD_LETTER);
+    LATE(Trait.INTENDED, Trait.DEAD_LETTER),
+    /** An operator moved it from a {@code dead_letter_queue} back to the queue that it came from. */
+    RESENT(Trait.INTENDED, Trait.BY_OPERATOR, Trait.QUEUES_ONLY);
 
     /** The properties of a reason. The methods of {@link DropReason} that test them explain them. */
     private enum Trait {

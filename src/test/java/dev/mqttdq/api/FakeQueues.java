@@ -45,7 +45,7 @@ import org.springframework.util.FileSystemUtils;
 public final class FakeQueues implements MessageQueues, QueueOperations, AutoCloseable {
 
     private static final QueueStats NOTHING =
-            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0);
+            new QueueStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0, 0);
 
     private final Map<String, QueueStats> stats = new HashMap<>();
     private final Map<String, Pause> pausedByName = new HashMap<>();

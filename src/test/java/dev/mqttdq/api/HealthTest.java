@@ -247,6 +247,7 @@ class HealthTest {
                 0,
                 0,
                 0,
+                0,
                 0);
     }
 

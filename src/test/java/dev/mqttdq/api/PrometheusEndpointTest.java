@@ -160,6 +160,7 @@ class PrometheusEndpointTest {
                         0,
                         0,
                         0,
+                        0,
                         0));
         meters.refresh();
 

@@ -31,7 +31,7 @@ class QueuesApiTest {
     private static final String NOTHING = "{\"messages\":0,\"bytes\":0,\"bytes_on_disk\":0,\"oldest_age_ms\":0,"
             + "\"subscribers\":0,\"silent\":0,\"inflight\":0,\"enqueued\":0,\"delivered\":0,\"acked\":0,\"rejected\":0,"
             + "\"replaced\":0,\"expired\":0,\"dropped\":0,\"local_connected\":true,\"dead_letters\":0,\"findings\":[],"
-            + "\"deleted\":0,\"too_old\":0,\"skipped_outcomes\":0,\"exported\":0}";
+            + "\"deleted\":0,\"too_old\":0,\"skipped_outcomes\":0,\"exported\":0,\"resent\":0}";
 
     @Autowired
     private FakeQueues queues;
@@ -358,6 +358,7 @@ class QueuesApiTest {
                         0,
                         0,
                         0,
+                        0,
                         0));
 
         assertThat(JSON.readTree(get("/queue/a").body()).path("stats").toString())
@@ -365,7 +366,7 @@ class QueuesApiTest {
                         + "\"silent\":6,\"inflight\":7,\"enqueued\":8,\"delivered\":9,\"acked\":10,\"rejected\":11,"
                         + "\"replaced\":12,\"expired\":13,\"dropped\":14,\"local_connected\":false,"
                         + "\"problem\":\"no space left\",\"dead_letters\":0,\"findings\":[{\"kind\":\"storage\",\"severity\":\"critical\",\"message\":\"no space left\"}],"
-                        + "\"deleted\":0,\"too_old\":0,\"skipped_outcomes\":0,\"exported\":0}");
+                        + "\"deleted\":0,\"too_old\":0,\"skipped_outcomes\":0,\"exported\":0,\"resent\":0}");
     }
 
     @ParameterizedTest

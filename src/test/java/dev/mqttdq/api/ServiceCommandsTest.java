@@ -192,7 +192,7 @@ class ServiceCommandsTest {
         run("queues update tasks max_deliveries", ExitCode.USAGE);
         queues.does(
                 "orders",
-                new QueueStats(1, 2, 3, 4_500, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0));
+                new QueueStats(1, 2, 3, 4_500, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, true, null, 0, List.of(), 0, 0, 0, 0, 0));
         run("queues delete orders", ExitCode.INVALID);
         assertThat(err.toString(StandardCharsets.UTF_8))
                 .containsSubsequence("max_deliveries", "KEY=VALUE", "Pass --force");

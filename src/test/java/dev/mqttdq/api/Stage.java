@@ -111,6 +111,7 @@ record Stage(FakeBridges bridges, FakeOperations operations, FakeConfiguration c
                 0,
                 0,
                 0,
+                0,
                 0);
     }
 }

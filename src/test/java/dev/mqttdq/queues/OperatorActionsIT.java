@@ -291,6 +291,7 @@ class OperatorActionsIT {
 
         assertThat(payloads("invoices", "waiting")).containsExactly("newer", "billing");
         assertThat(payloads("morgue", "waiting")).containsExactly("shipping");
+        assertThat(cli(0, "find", "morgue", "--topic=billing/order")).contains("cannot be found: 1 resent.");
     }
 
     @Test

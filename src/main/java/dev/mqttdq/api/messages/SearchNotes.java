@@ -33,6 +33,7 @@ final class SearchNotes {
     private final List<TopicFilter> stored;
     private final Map<String, Long> removed;
     private final List<String> problems;
+    private final @Nullable String deadLetterQueue;
 
     /** @param removed the number of messages that have left without a delivery or a dead letter, by reason */
     private SearchNotes(
@@ -40,17 +41,19 @@ final class SearchNotes {
             @Nullable BridgeSettings bridge,
             List<TopicFilter> stored,
             Map<String, Long> removed,
-            List<String> problems) {
+            List<String> problems,
+            @Nullable String deadLetterQueue) {
         this.query = query;
         this.bridge = bridge;
         this.stored = stored;
         this.removed = new TreeMap<>(removed);
         this.removed.values().removeIf(count -> count == 0);
         this.problems = problems;
+        this.deadLetterQueue = deadLetterQueue;
     }
 
     static SearchNotes none(MessageQuery query) {
-        return new SearchNotes(query, null, List.of(), Map.of(), List.of());
+        return new SearchNotes(query, null, List.of(), Map.of(), List.of(), null);
     }
 
     static SearchNotes ofBridge(MessageQuery query, BridgeSettings settings, BridgeSnapshot state) {
@@ -71,7 +74,7 @@ final class SearchNotes {
                 : settings.filterTopic().all().stream()
                         .map(TopicFilter::delivered)
                         .toList();
-        return new SearchNotes(query, settings, stored, removed, problems);
+        return new SearchNotes(query, settings, stored, removed, problems, null);
     }
 
     static SearchNotes ofQueue(MessageQuery query, QueueView queue) {
@@ -80,6 +83,8 @@ final class SearchNotes {
         Map<String, Long> removed = Map.of(
                 "exported",
                 stats.exported(),
+                "resent",
+                stats.resent(),
                 "deleted",
                 stats.deleted(),
                 "expired",
@@ -88,7 +93,7 @@ final class SearchNotes {
                 stats.replaced());
         List<TopicFilter> stored =
                 settings.hasSource() ? List.of(settings.topicFilter().delivered()) : List.of();
-        return new SearchNotes(query, null, stored, removed, List.of());
+        return new SearchNotes(query, null, stored, removed, List.of(), settings.deadLetterQueue());
     }
 
     /**
@@ -138,6 +143,14 @@ final class SearchNotes {
 
     /** The possible causes of an empty result. */
     List<String> hints(MessageSearch search) {
+        List<String> hints = new ArrayList<>(causes(search));
+        if (deadLetterQueue != null && query.states().contains(MessageState.DEAD)) {
+            hints.add("Its dead letters are moved to the dead-letter queue " + deadLetterQueue + ".");
+        }
+        return hints;
+    }
+
+    private List<String> causes(MessageSearch search) {
         if (!searchesEverywhere()) {
             return List.of();
         }

@@ -317,6 +317,10 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "Messages that an operator removed after exporting them",
                     QueueStats::exported),
             QUEUE.series(
+                    "mqtt_dq_queue_resent_total",
+                    "Dead letters of other queues that an operator sent back",
+                    QueueStats::resent),
+            QUEUE.series(
                     "mqtt_dq_queue_skipped_outcomes_total",
                     "Messages that left without a record in the outcome_queue",
                     QueueStats::skippedOutcomes),

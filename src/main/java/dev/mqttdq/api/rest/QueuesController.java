@@ -141,6 +141,7 @@ class QueuesController {
         EmqxQueueFields.resolveLimitAliases(body, Map.of());
         MessageQueueSettings settings =
                 MessageQueueReader.created(body, configured().queues());
+        requireOtherDeadLetterQueue(settings, List.of());
         request.setAttribute(AuditLog.WHAT, settings.name());
         warnings.addAll(logged(MessageQueueReader.warnings(body, null, settings)));
         warnings.addAll(takeOver(settings.name(), null, request));
@@ -194,6 +195,19 @@ class QueuesController {
                         .formatted(name, holder));
     }
 
+    /**
+     * Refuses a queue as its own {@code dead_letter_queue}, which has no effect. It is checked only here, so that a
+     * stored or declared queue with that setting still starts.
+     */
+    private static void requireOtherDeadLetterQueue(MessageQueueSettings queue, List<String> formerNames) {
+        String target = queue.deadLetterQueue();
+        if (target != null && (target.equals(queue.name()) || formerNames.contains(target))) {
+            throw new QueueRefusedException(
+                    Kind.BAD_REQUEST,
+                    "dead_letter_queue: must name another queue; leave it empty to keep dead letters with this one");
+        }
+    }
+
     private static List<String> ignoreEmqxFields(Map<String, Object> body) {
         return logged(EmqxQueueFields.removeUnsupported(body));
     }
@@ -223,6 +237,9 @@ class QueuesController {
         MessageQueueSettings wanted = partial
                 ? MessageQueueReader.patched(present, body, configured().queues())
                 : MessageQueueReader.updated(present, body, configured().queues());
+        if (!Objects.equals(wanted.deadLetterQueue(), present.deadLetterQueue())) {
+            requireOtherDeadLetterQueue(wanted, queues.formerNames(name));
+        }
         List<String> losses = forecast.ofQueue(present, wanted);
         if (flag(request, "dry_run")) {
             Map<String, Object> unchanged = tree(found(name), freeBytes());

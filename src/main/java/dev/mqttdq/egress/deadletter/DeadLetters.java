@@ -208,7 +208,7 @@ public final class DeadLetters {
     public static int resend(StoredMessages from, List<Found> found, BiConsumer<DeadLetter, AppendListener> target) {
         List<CompletableFuture<Place>> moved =
                 found.stream().map(one -> append(one, target)).toList();
-        return from.delete(moved.stream().map(StoredMessages::answer).toList());
+        return from.delete(moved.stream().map(StoredMessages::answer).toList(), DropReason.RESENT);
     }
 
     private static CompletableFuture<Place> append(Found found, BiConsumer<DeadLetter, AppendListener> target) {

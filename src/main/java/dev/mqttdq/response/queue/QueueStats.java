@@ -33,6 +33,7 @@ import tools.jackson.databind.annotation.JsonNaming;
  * @param tooOld The part of {@code expired} that {@code data_retention_period} removed
  * @param skippedOutcomes Messages that left without a record in the {@code outcome_queue}
  * @param exported Messages that an operator removed after saving them in an export
+ * @param resent Dead letters of other queues that an operator sent back to those
  */
 @JsonNaming(SnakeCaseStrategy.class)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -58,7 +59,8 @@ public record QueueStats(
         long deleted,
         long tooOld,
         long skippedOutcomes,
-        long exported) {
+        long exported,
+        long resent) {
 
     public boolean hasCriticalProblem() {
         return findings.stream().anyMatch(finding -> finding.has(QueueFinding.Severity.CRITICAL));
