@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {readFile} from 'node:fs/promises';
-import {address, finish, look, onPhone, page, picture, stage} from './browser.mjs';
+import {gzipSync} from 'node:zlib';
+import mqtt from 'mqtt';
+import {address, browser, finish, look, onPhone, page, picture, stage} from './browser.mjs';
 
 const ROOT = `${address}/api/v5`;
 const API = `${ROOT}/plugin_api/emqx_bridge_mqtt_dq`;
@@ -53,7 +55,7 @@ async function reset() {
   const {bridges} = await read(`${API}/bridges`);
   await patch({
     bridges: Object.fromEntries(bridges.map(({name}) => [name, null])), fleet: null, notify: null, local: null, traffic: null,
-    listener: {users: null, rules: [rule('before')]},
+    remotes: {twin: null}, listener: {users: null, rules: [rule('before')]},
   });
   for (const {name} of (await read(`${ROOT}/queues`)).data) {
     await send('DELETE', `${ROOT}/queue/${name}`);
@@ -135,6 +137,44 @@ async function renameQueue(name, to) {
 async function offerLatestVersion() {
   await open('config/versions');
   await page.locator('.versions li', {hasText: '1 change ago'}).first().getByRole('button', {name: 'Restore …'}).click();
+}
+
+/** Leaves `jobs/dead` in the queue `failed`, and `jobs/live` in `jobs`. */
+async function forwardDeadLetter() {
+  await createQueue('failed', {topic_filter: '#', source: '(none)'});
+  await createQueue('jobs', {dead_letter_limits: true, dead_letter_queue: 'failed'});
+  await fill(ofQueue('jobs'), 1, 'jobs/dead');
+  await fill(ofQueue('jobs'), 1, 'jobs/live');
+  await send('PATCH', `${ROOT}/queue/jobs`, {limits: {max_message_count: 1}});
+  await until(async () => await backlog(ofQueue('failed')) === 1);
+  await send('PATCH', `${ROOT}/queue/jobs`, {limits: {max_message_count: 10}});
+}
+
+async function pauseBridge(name) {
+  await until(async () => (await read(`${API}/bridges`)).bridges.some(bridge => bridge.name === name && bridge.status === 'ok'));
+  await send('POST', `${API}/bridges/${name}/pause`);
+}
+
+async function chooseImport(place, chosen) {
+  await openMessages(place);
+  await button('Import …').click();
+  await page.getByLabel('Export file').setInputFiles(chosen);
+}
+
+/** Changes the address without loading the page again, as a link does. */
+async function goTo(place) {
+  await page.evaluate(hash => location.hash = hash, `#/${place}`);
+  await page.getByRole('heading', {name: place.split('/').at(-1), exact: true}).waitFor();
+}
+
+async function withClient(clientId, use) {
+  const {port} = await read(`${API}/listener`);
+  const client = await mqtt.connectAsync({host: '127.0.0.1', port, clientId, protocolVersion: 5, reconnectPeriod: 0});
+  try {
+    await use(client);
+  } finally {
+    await client.endAsync(true);
+  }
 }
 
 /** A notice that stays has a button to dismiss it. */
@@ -687,6 +727,326 @@ const scenarios = {
     await open('first/cut');
     await page.getByRole('link', {name: 'Edit local broker'}).click();
     await page.getByRole('heading', {name: 'Local broker'}).waitFor();
+  },
+
+  async aPauseIsShownAndOutlastsARestart() {
+    await patch({listener: {rules: [{allow: true, publish: true, topics: ['resting/#']}]}});
+    await createBridge('resting', {remote: 'cloud'});
+    await open('bridges/resting');
+    await button('Pause').click();
+    assert.match(await dialog.innerText(), /also after a restart/);
+    await page.keyboard.press('Escape');
+    await pauseBridge('resting');
+    await page.locator('.head').getByText(/Paused by \S+ since \d\d:\d\d;/).waitFor();
+    await look('paused-bridge');
+    await open('');
+    await page.locator('a.row', {hasText: /resting.*Paused by/s}).getByRole('img', {name: 'paused'}).waitFor();
+    await look('paused-overview');
+  },
+
+  async aPausedQueueIsNotShownAsOk() {
+    await createQueue('before');
+    await send('POST', `${ROOT}/queue/before/pause`);
+    await open('queues');
+    await page.locator('a.row').getByRole('img', {name: 'paused'}).click();
+    await page.locator('.head').getByText(/paused by \S+ since \d\d:\d\d:/).waitFor();
+  },
+
+  async aNewBridgeNamesThePauseThatItInherits(broker) {
+    await createBridge('to-cloud', {remote: 'cloud', filter_topic: 'devices/#'});
+    await pauseBridge('to-cloud');
+    await fill(ofBridge('to-cloud'), 7, 'devices/1');
+    await patch({bridges: {'to-cloud': null}});
+    await open('');
+    await field('first-remote').fill('cloud');
+    await field('first-server').fill(broker);
+    await field('first-filter_topic').fill('devices/#');
+    await button('Create bridge and send a test message').click();
+    await dialog.getByText('to-cloud starts paused').waitFor();
+    await picture('inherited');
+    await button('Create it paused').click();
+    await button('Resume').waitFor();
+    assert.equal(await backlog(ofBridge('to-cloud')), 7);
+  },
+
+  async aLongYearStopsNothing() {
+    await createQueue('yearly');
+    await fill(ofQueue('yearly'), 1, 'yearly/a');
+    await openMessages('queues/yearly');
+    await page.getByLabel('Arrived from').fill('12026-01-15T10:00');
+    await fill(ofQueue('yearly'), 1, 'yearly/a');
+    await page.locator('.messages').getByText('2 queued').waitFor();
+    await page.locator('.messages li').nth(1).waitFor();
+    assert.equal(await button('Delete all …').count(), 0);
+  },
+
+  async aFailedViewStopsNoOther() {
+    await createQueue('odd');
+    await fill(ofQueue('odd'), 1, 'odd/a');
+    const listing = url => url.pathname.endsWith('/odd/messages');
+    await page.route(listing, route => route.fulfill({json: {messages: [{id: '0-0', topic: 'odd/a'}]}}));
+    await openMessages('queues/odd');
+    await page.getByRole('alert').getByText('This part of the page has failed').waitFor();
+    await fill(ofQueue('odd'), 1, 'odd/a');
+    await page.locator('.figures div', {hasText: /^Backlog2$/}).waitFor();
+    await picture('failed-view');
+    await page.unroute(listing);
+    await button('Try again').click();
+    await page.locator('.messages').getByText('2 queued').waitFor();
+  },
+
+  async staleFiguresAreMarked() {
+    await createQueue('frozen');
+    for (const [place, heading, path] of [['queues/frozen', 'frozen', '/queues'], ['clients', 'Clients', '/listener']]) {
+      await open(place);
+      await page.getByRole('heading', {name: heading, exact: true}).waitFor();
+      const polled = url => url.pathname.endsWith(path);
+      await page.route(polled, route => route.fulfill({status: 503, json: {message: 'Not ready'}}));
+      await page.getByRole('alert').filter({hasText: /out of date.*Not ready/s}).waitFor();
+      await page.unroute(polled);
+      await page.getByRole('alert').waitFor({state: 'detached'});
+    }
+  },
+
+  async goingBackClosesADialog() {
+    await Promise.all([createQueue('one'), createQueue('two')]);
+    await createBridge('one', {filter_topic: 'up/1'});
+    await createBridge('two', {filter_topic: 'up/2'});
+    for (const [section, action] of [['queues', 'Rename …'], ['bridges', 'Pause']]) {
+      await open(`${section}/one`);
+      await goTo(`${section}/two`);
+      await button(action).click();
+      await dialog.waitFor();
+      await page.goBack();
+      await page.locator('h1', {hasText: 'one'}).waitFor();
+      assert.equal(await dialog.count(), 0);
+    }
+  },
+
+  async aDialogFollowsARenameAndKeepsItsValues() {
+    await createQueue('old');
+    for (const [from, to, action, label, value, confirm, done] of [
+      ['old', 'new', 'Edit …', 'limits.max_message_count', '77', 'Save', 'new saved.'],
+      ['new', 'newer', 'Send a message …', 'Payload', 'typed', 'Send', 'The message is stored in newer.'],
+    ]) {
+      await open(`queues/${from}`);
+      await button(action).click();
+      await dialog.getByLabel(label).fill(value);
+      await send('POST', `${ROOT}/queue/${from}/rename?to=${to}`);
+      await dialog.getByText(`${from} was renamed to ${to} meanwhile`).waitFor();
+      await picture(`renamed-${to}`);
+      await button(confirm).click();
+      await page.getByText(done).waitFor();
+    }
+    assert.equal((await read(`${ROOT}/queue/newer`)).limits.max_message_count, 77);
+    assert.deepEqual((await read(ofQueue('newer'))).messages.map(({payload}) => payload), ['typed']);
+  },
+
+  async aRetypedLineDuplicatesNothing() {
+    await createQueue('retyped', {limits: {max_message_count: 3}});
+    await chooseImport('queues/retyped', file('five.ndjson', lines(5, 'retyped/a')));
+    await button('Import').click();
+    await dialog.getByText('from line 4').waitFor();
+    await send('PATCH', `${ROOT}/queue/retyped`, {limits: {max_message_count: 10}});
+    await dialog.getByLabel('From line').fill('1');
+    await button('Import').click();
+    await page.locator('.toast', {hasText: 'imported.'}).waitFor();
+    assert.equal(await backlog(ofQueue('retyped')), 5);
+  },
+
+  async aSearchFindsAForwardedDeadLetter() {
+    await forwardDeadLetter();
+    await openMessages('queues/jobs');
+    await page.getByLabel('Topic filter').fill('jobs/dead');
+    await button('All').click();
+    await page.locator('.messages li', {hasText: /jobs\/dead.*limit/s}).waitFor();
+    assert.equal(await page.getByText('No messages.').count(), 0);
+    await look('forwarded-search');
+    assert.match((await read(`${ofQueue('jobs')}?state=dead`)).hints.join(), /dead-letter queue failed/);
+  },
+
+  async aDeadLetterQueueCountsItsLetters() {
+    await forwardDeadLetter();
+    await open('queues/failed');
+    await page.locator('.figures div', {hasText: /^Dead letters1of jobs$/}).waitFor();
+    await look('dead-letter-queue');
+    assert.doesNotMatch(await page.locator('#main').innerText(), /Connect a consumer|0 dead letters|Dead letters\s+0/);
+    await send('POST', `${ofQueue('failed')}/resend?state=waiting&topic=%23`);
+    await page.locator('.figures').getByText('1 resent since', {exact: true}).waitFor();
+  },
+
+  async deletingAQueueNamesItsForwardedDeadLetters() {
+    await forwardDeadLetter();
+    await open('queues/jobs');
+    await page.locator('.head').getByRole('button', {name: 'Delete …'}).click();
+    await dialog.getByText(/dead letters in failed.*no longer be resent/).waitFor();
+  },
+
+  async aQueueIsNotItsOwnDeadLetterQueue() {
+    await open('queues');
+    await button('New queue …').click();
+    await field('queue-name').fill('loop');
+    await field('queue-topic_filter').fill('loop/#');
+    await dialog.getByText('Limits, dispatching and dead letters').click();
+    await field('queue-dead_letter_queue').fill('loop');
+    await button('Create queue').click();
+    await page.locator('#queue-dead_letter_queue[aria-invalid=true]').waitFor();
+    assert.deepEqual((await read(`${ROOT}/queues`)).data, []);
+
+    // The queue is saved before the missing one, which can still fail.
+    await page.route('**/queues?take_over=*', route => route.request().postDataJSON().name === 'failed' ? route.abort() : route.continue());
+    await field('queue-dead_letter_queue').fill('failed');
+    await button('Create queue').click();
+    await button('Continue').click();
+    await page.locator('.banner', {hasText: 'loop was saved, but the queue failed was not created'}).waitFor();
+  },
+
+  async aDeadlineOffersNoResend() {
+    await createBridge('timely', {source: 'away', remote: 'cloud'});
+    await send('POST', `${API}/bridges/timely/pause`);
+    await fill(ofBridge('timely'), 1, 'timely/a');
+    await patch({bridges: {timely: {deadline: '30s'}}});
+    await send('POST', `${API}/bridges/timely/resume`);
+    await until(async () => (await read(`${API}/bridges`)).bridges[0].dead_letters === 1);
+    await open('bridges/timely');
+    await button('Pause').click();
+    await dialog.getByText('deadline of 30s').waitFor();
+    await page.keyboard.press('Escape');
+    await button('Delete all …').waitFor();
+    assert.equal(await page.getByRole('button', {name: /^Resend|^Import/}).count(), 0);
+  },
+
+  async theRouteNamesTheServerInUse(broker) {
+    const stopped = (await read(`${API}/config`)).remotes.away.server;
+    await patch({
+      remotes: {twin: {server: stopped, fallback_servers: [broker], primary_retry_s: 1}},
+      bridges: {out: {source: 'listener', remote: 'twin', filter_topic: 'out/#'}, back: {source: 'twin', remote: 'local', filter_topic: 'back/#'}},
+    });
+    await open('bridges/out');
+    await page.locator('.route', {hasText: `${broker}fallback for ${stopped}`}).waitFor();
+    await picture('failover');
+    await open('');
+    for (const name of ['out', 'back']) {
+      await page.locator(`a.row[href="#/bridges/${name}"] .path`, {hasText: `${broker} (fallback)`}).waitFor();
+    }
+  },
+
+  async aRefusalNamesItsRuleUntilThatIsCorrected() {
+    await createQueue('sensors');
+    const allowed = {allow: true, publish: true, topics: ['sensors/#']};
+    await patch({listener: {rules: [rule('before'), {allow: false, publish: true, topics: ['sensors/secret']}, allowed]}});
+    await withClient('sensor', async client => {
+      const row = page.locator('.client', {hasText: 'sensor'});
+      await open('clients');
+      await assert.rejects(client.subscribeAsync('$queue/sensors', {qos: 1}));
+      await row.getByText(/subscription to \$queue\/sensors: denied .*no rule allows it/).waitFor();
+      await assert.rejects(client.publishAsync('sensors/secret', '1', {qos: 1}));
+      await row.getByText(/publish to sensors\/secret: denied .*rule 2/).waitFor();
+      await look('refusals');
+      await patch({listener: {rules: [rule('sensors'), allowed]}});
+      await page.getByText('sensors/secret').first().waitFor({state: 'detached'});
+      await client.subscribeAsync('$queue/sensors', {qos: 1});
+      await page.getByText(/denied/).first().waitFor({state: 'detached'});
+    });
+  },
+
+  async renamingAFullBridgeKeepsWhatReviewPromised() {
+    await createBridge('full', {buffer_pool_size: 1, queue: {max_total_bytes: '1MB', compress: false}});
+    await patch({listener: {rules: [{allow: true, publish: true, topics: ['full/#']}]}});
+    await until(async () => (await read(`${API}/bridges`)).bridges[0].local_connected);
+    await withClient('filler', client => Promise.all(Array.from({length: 700}, () => client.publishAsync('full/a', 'x'.repeat(2_000), {qos: 1}))));
+    await editAsText(tree => tree.bridges = {moved: {...tree.bridges.full, renamed_from: 'full'}});
+    await button('Review …').click();
+    const promised = Number((await dialog.getByText('takes over the').innerText()).match(/\d+/)[0]);
+    assert.ok(promised < 700, 'it is at its limit');
+    await button('Save').click();
+    await until(async () => (await read(`${API}/bridges`)).bridges.some(({name, local_connected: open}) => name === 'moved' && open));
+    assert.equal((await read(`${ofBridge('moved')}?limit=1000`)).messages.length, promised);
+  },
+
+  async aRecoveryShowsItsLossAtOnce() {
+    await setAside('bounded', 5);
+    await patch({bridges: {bounded: {queue: {max_age: '1h'}}}});
+    await open('');
+    await button('Recover …').click();
+    await dialog.getByText('drops any of its messages beyond queue.max_age').waitFor();
+    await button('Recover').click();
+    await until(async () => await backlog(ofBridge('bounded')) === 5);
+  },
+
+  async loadingVersionsAreNotCalledAbsent() {
+    const requested = new Promise(resolve => page.route('**/config/versions', resolve));
+    await open('config/versions');
+    const request = await requested;
+    assert.doesNotMatch(await page.locator('#main').innerText(), /No earlier versions|No changes recorded/);
+    await request.continue();
+    await page.getByText('1 change ago').waitFor();
+  },
+
+  async aViewerIsNotToldToRestart() {
+    const viewer = await (await browser.newContext({httpCredentials: {username: 'guest', password: 'only looking'}})).newPage();
+    await viewer.goto(`${address}/ui/#/`);
+    await viewer.getByRole('heading', {name: 'No bridges yet'}).waitFor();
+    assert.match(await viewer.locator('#main').innerText(), /An operator can create/);
+    assert.doesNotMatch(await viewer.locator('#main').innerText(), /restart/);
+  },
+
+  async aDeviceGetsOnlyItsOwnTopics() {
+    await createQueue('cmd', {consumers: 'devices', group_levels: 2});
+    await open(`queues/cmd/${encodeURIComponent('cmd/pump-3')}`);
+    await button('Send a message …').click();
+    await dialog.getByLabel('Topic').fill('cmd/pump-30/open');
+    await button('Send').click();
+    await dialog.getByRole('alert').getByText('does not belong to cmd/pump-3').waitFor();
+    assert.equal(await backlog(ofQueue('cmd')), 0);
+  },
+
+  async aCancelledDeletionForgetsItsOption() {
+    await createQueue('ticked');
+    await fill(ofQueue('ticked'), 1, 'ticked/a');
+    await openMessages('queues/ticked');
+    await button('Delete all …').click();
+    await dialog.getByRole('checkbox').check();
+    await button('Cancel').click();
+    await page.locator('.messages dialog').waitFor({state: 'detached'});
+    await button('Delete all …').click();
+    assert.equal(await dialog.getByRole('checkbox').isChecked(), false);
+  },
+
+  async versionsSpeakInSentences() {
+    await createQueue('audited');
+    await send('POST', `${ROOT}/queue/audited/rename?to=checked`);
+    await createBridge('up');
+    await open('config/versions');
+    await page.getByText('renamed queue audited to checked').waitFor();
+    await page.getByText('changed the configuration (up added)').first().waitFor();
+    await button('Differences').first().click();
+    await page.locator('.changes div', {hasText: /^bridges\.up\s*would be removed$/}).waitFor();
+    await look('sentences');
+  },
+
+  async aRetentionHasItsUnit() {
+    await createQueue('weekly', {data_retention_period: '7d'});
+    await open('queues/weekly');
+    await button('Edit …').click();
+    assert.equal(await field('queue-data_retention_period').inputValue(), '7d');
+  },
+
+  async aSearchErrorNamesTheFields() {
+    await createQueue('sought');
+    await openMessages('queues/sought');
+    await page.getByLabel('Arrived from').fill('2026-01-15T10:00');
+    await page.getByLabel('Arrived before').fill('2026-01-14T10:00');
+    await button('Search').click();
+    await page.getByRole('alert').getByText('"Arrived from" must be earlier than "Arrived before"').waitFor();
+  },
+
+  async anImportKnowsAFileByItsContent() {
+    await createQueue('packed');
+    await chooseImport('queues/packed', file('FIVE.NDJSON.GZ', gzipSync(lines(5, 'packed/a'))));
+    await dialog.getByText(/5 messages, received from/).waitFor();
+    await page.getByLabel('Export file').setInputFiles(file('photo.png', await page.screenshot()));
+    await dialog.getByRole('alert').getByText('the file is no export').waitFor();
   },
 };
 

@@ -180,7 +180,7 @@ async function undoesAChange() {
   const version = number => page.locator(`.versions li[data-version="${number}"]`);
   await press(version(5).getByRole('button', {name: 'Differences'}));
   await page.locator('dt', {hasText: 'bridges.to-cloud.max_inflight'}).waitFor();
-  await page.locator('.versions code', {hasText: 'PUT /config'}).first().waitFor();
+  await page.locator('.versions li', {hasText: 'changed the configuration'}).first().waitFor();
   await look('versions');
   for (const number of [5, 6]) {
     await press(version(number).getByRole('button', {name: 'Restore …'}));

@@ -31,13 +31,17 @@ export const goneNotice = title => `Nothing was changed: the subject of "${title
  * A button that asks before it acts.
  *
  * @param {{label: string, title: string, action: string, dismiss?: string, danger?: boolean, onConfirm: () => void,
- *     children: unknown}} props
+ *     onClose?: () => void, children: unknown}} props
  */
-export function ConfirmButton({label, children, ...dialog}) {
+export function ConfirmButton({label, onClose, children, ...dialog}) {
   const [open, setOpen] = useState(false);
+  const close = () => {
+    setOpen(false);
+    onClose?.();
+  };
   return html`
     <button class="change" onClick=${() => setOpen(true)}>${label} …</button>
-    ${open && html`<${Confirm} open ...${dialog} gone=${goneNotice(dialog.title)} onClose=${() => setOpen(false)}>${children}<//>`}`;
+    ${open && html`<${Confirm} open ...${dialog} gone=${goneNotice(dialog.title)} onClose=${close}>${children}<//>`}`;
 }
 
 /** @param {{client: {clientid: string, username?: string}, act: Act}} props */
@@ -80,8 +84,12 @@ export function SendButton({queue, group, act}) {
     if (sending) {
       return;
     }
-    setSending(true);
     const {topic, payload, expiry} = draft;
+    if (group !== undefined && topic !== group && !topic.startsWith(`${group}/`)) {
+      setProblem(`The topic ${topic} does not belong to ${group}. Correct it, or send the message from the queue's page.`);
+      return;
+    }
+    setSending(true);
     try {
       await api.sendMessage(queue.name, {topic, payload, ...expiry && {properties: {message_expiry_interval: Number(expiry)}}});
       setDraft(null);

@@ -2,6 +2,7 @@ import {html, render, useCallback, useEffect, useLayoutEffect, useRef, useState}
 import {isInaccessible} from './access.js';
 import {useActiveConfiguration} from './active.js';
 import * as api from './api.js';
+import {Boundary, Stale} from './boundary.js';
 import * as concerns from './concerns.js';
 import {distance, duration, some} from './format.js';
 import {History, ofBridge, ofQueue} from './history.js';
@@ -17,7 +18,7 @@ import {Connections} from './connections.js';
 import {withDeviceAccess} from './devices.js';
 import {inPlainTerms} from './wording.js';
 import {Editor} from './editor.js';
-import {Alert, Logo, ThemeButton} from './parts.js';
+import {Alert, Logo, Subject, ThemeButton} from './parts.js';
 
 const PERIOD = 2_000;
 
@@ -39,17 +40,19 @@ function decoded(part) {
 /** "#/bridges/x" → ["bridges", "x"]; the overview: []. */
 function useRoute() {
   const read = () => location.hash.slice(1).split('?')[0].split('/').filter(part => part).map(decoded);
-  const [, setRoute] = useState(read);
+  const [visit, setVisit] = useState(0);
   useEffect(() => {
     const change = () => {
-      setRoute(read());
+      // The Back button works behind a modal dialog, which would then act on whatever the new address names.
+      document.querySelectorAll('dialog[open]').forEach(dialog => dialog.close());
+      setVisit(before => before + 1);
       scrollTo(0, 0);
     };
     addEventListener('hashchange', change);
     return () => removeEventListener('hashchange', change);
   }, []);
   // Not the state: history.replaceState changes the hash without an event.
-  return read();
+  return {route: read(), visit};
 }
 
 /** Who opens something with the keyboard goes on there; who comes back, where it was opened. */
@@ -86,7 +89,7 @@ function successorOf(page, name, queues, active) {
 }
 
 function App() {
-  const [asked, ...place] = useRoute();
+  const {route: [asked, ...addressed], visit} = useRoute();
   const {data, error, answered, refresh} = useLive(overview, found => bridgeHistory.add(now(), found.bridges), PERIOD);
   const headquarters = Boolean(data?.fleet) && data.bridges.length === 0;
   const landing = location.hash === '' && data?.bridges.length === 0;
@@ -97,11 +100,17 @@ function App() {
   const page = landing ? start : asked;
   const ready = data && !(landing && !polledQueues.data && !polledQueues.error);
   const byName = new Map(polledQueues.data?.flatMap(queue => [queue.name, ...queue.former_names ?? []].map(name => [name, queue])));
+  const targetOf = queue => byName.get(queue.dead_letter_queue) === queue ? undefined : byName.get(queue.dead_letter_queue);
+  const forwarding = polledQueues.data?.filter(targetOf);
   const queues = {...polledQueues, data: polledQueues.data && polledQueues.data.map(queue => ({
     ...queue,
-    deadLetterQueue: byName.get(queue.dead_letter_queue),
+    deadLetterQueue: targetOf(queue),
+    deadLettersOf: queue.source === '(none)' ? forwarding.filter(other => targetOf(other) === queue).map(other => other.name) : [],
     inaccessible: active && queue.stats.subscribers === 0 && isInaccessible(active.queues?.listener ?? {}, queue),
   }))};
+  // A page follows a rename within its visit, so that its dialogs stay open and keep their values.
+  const successor = ready && successorOf(page, addressed[0], queues.data, active);
+  const place = successor ? [successor, ...addressed.slice(1)] : addressed;
   const [bridgeView, setBridgeView] = useState(VIEW);
   const [queueView, setQueueView] = useState(VIEW);
   const config = useConfiguration(page === 'config', data?.config);
@@ -120,12 +129,11 @@ function App() {
 
   useFocus(page, place.at(-1));
 
-  const successor = ready && successorOf(page, place[0], queues.data, active);
   useEffect(() => {
     if (successor) {
-      location.replace(`#/${[page, successor, ...place.slice(1)].map(encodeURIComponent).join('/')}`);
+      history.replaceState(null, '', `#/${[page, ...place].map(encodeURIComponent).join('/')}`);
     }
-  }, [successor]);
+  }, [successor, visit]);
 
   useEffect(() => {
     document.body.classList.toggle('viewer', Boolean(data?.viewer));
@@ -167,6 +175,7 @@ function App() {
         <span>${error.status && `${error.message} `}${answered && `Last response at ${answered.toLocaleTimeString('en-GB')}`}</span>
         ${error.status === 401 && html`<button onClick=${() => location.reload()}>Log in</button>`}
       <//>`}
+    ${!error && html`<${Stale} subject="The figures of the queues" live=${queues} />`}
     ${message?.bad && html`<${Alert}><span>${message.text}</span> ${dismiss}<//>`}
     ${data && !data.cluster.complete && html`
       <div class="banner warn" role="status">
@@ -191,13 +200,14 @@ function App() {
         <summary>Notes: ${data.config.notes.length}</summary>
         <ul>${data.config.notes.map(note => html`<li key=${note}>${note}</li>`)}</ul>
       </details>`}
-    <main id="main" tabindex="-1" class=${error && data ? 'stale' : ''}>
+    <main id="main" tabindex="-1" class=${error && data || page === 'queues' && queues.error && queues.data ? 'stale' : ''}>
       ${!ready && !error && html`<p class="loading">Loading …</p>`}
-      ${ready && !successor && (page === 'config'
+      <${Boundary} visit=${visit}><${Subject.Provider} value=${page === 'queues' || page === 'bridges' ? place[0] : undefined}>
+      ${ready && (page === 'config'
         ? html`<${Editor} place=${place} config=${config} bridges=${data.bridges} orphans=${data.orphans}
                           done=${text => setMessage({text, bad: false})} />`
         : page === 'queues'
-          ? html`<${QueuePages} name=${place[0]} group=${place[1]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
+          ? html`<${QueuePages} visit=${visit} name=${place[0]} group=${place[1]} active=${active} live=${queues} history=${queueHistory} view=${queueView} setView=${setQueueView} act=${act} />`
         : page === 'fleet'
           ? html`<${Fleet} act=${act} />`
         : page === 'clients'
@@ -205,10 +215,11 @@ function App() {
         : page === 'first'
           ? html`<${FirstMessage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])} />`
         : page === 'bridges'
-          ? html`<${BridgePage} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])}
+          ? html`<${BridgePage} key=${visit} name=${place[0]} bridge=${data.bridges.find(bridge => bridge.name === place[0])}
                                 active=${active} track=${bridgeHistory.of(place[0])} act=${act} />`
           : html`<${Overview} data=${data} active=${active} history=${bridgeHistory} concerns=${[...troubled.bridges, ...troubled.queues]}
                               view=${bridgeView} setView=${setBridgeView} act=${act} />`)}
+      <//><//>
     </main>
     ${data?.build && html`<footer class="build">mqtt-dq ${data.build.version} (commit ${data.build.commit})
       <a class="change" href=${api.diagnosticsUrl} download>Download diagnostics</a></footer>`}
@@ -278,4 +289,4 @@ addEventListener('keydown', event => {
   }
 });
 
-render(html`<${App} />`, document.getElementById('app'));
+render(html`<${Boundary}><${App} /><//>`, document.getElementById('app'));

@@ -1,6 +1,7 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {ofBridge, state} from './concerns.js';
+import {Boundary} from './boundary.js';
+import {fallbackOf, ofBridge, state} from './concerns.js';
 import {DeviceAccess} from './devices.js';
 import {dropsOf} from './drops.js';
 import {FirstHop} from './firsthop.js';
@@ -14,6 +15,7 @@ import {Replay} from './replay.js';
 import {Traffic} from './traffic.js';
 import {SendTest} from './trial.js';
 import {Trouble} from './troubles.js';
+import {withLocalTimes} from './wording.js';
 
 export function BridgePage({name, bridge, active, track, act}) {
   const settings = useSettings(name, active);
@@ -23,19 +25,22 @@ export function BridgePage({name, bridge, active, track, act}) {
       <p class="nothing card">Bridge not found.</p>`;
   }
   const direct = bridge.source === LISTENER && !active?.remotes?.listener;
+  const written = active?.bridges?.[name]?.deadline ?? settings?.bridge.deadline;
+  const deadline = parseFloat(written) > 0 && written;
   return html`
     <${Crumbs} name=${name} />
-    <${Head} bridge=${bridge} settings=${settings} act=${act} />
+    <${Head} bridge=${bridge} settings=${settings} deadline=${deadline} act=${act} />
     ${bridge.config_state === 'enabled' && html`
-      <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.bridge} />
+      <${Boundary} key=${`${name}-plots`}><${Plots} name=${name} track=${track} load=${api.history.bridge} /><//>
       <${Counters} bridge=${bridge} direct=${direct} active=${active} />
       ${direct && settings && active && html`<${DeviceAccess} filters=${settings.bridge.filter_topic} settings=${active.queues.listener} />`}
       ${settings && html`<${SendTest} key=${`${name}-test`} name=${name} filters=${settings.bridge.filter_topic} />`}
       ${!direct && html`<${FirstHop} key=${`${name}-first-hop`} name=${name} />`}
-      <${Traffic} key=${`${name}-traffic`} name=${name} />
-      <${Messages} key=${`${name}-messages`} place=${api.messagesOf.bridge(name)} queued=${waiting(bridge)}
-                   dead=${bridge.dead_letters} act=${act} />
-      <${Replay} key=${`${name}-replay`} name=${name} />
+      <${Boundary} key=${`${name}-traffic`}><${Traffic} name=${name} /><//>
+      <${Boundary} key="messages">
+        <${Messages} place=${api.messagesOf.bridge(name)} queued=${waiting(bridge)} dead=${bridge.dead_letters} hasDeadline=${Boolean(deadline)} act=${act} />
+      <//>
+      <${Boundary} key="replay"><${Replay} name=${name} hasDeadline=${Boolean(deadline)} /><//>
       <${Buffers} bridge=${bridge} />
       <${Connectors} bridge=${bridge} settings=${settings} />
       <div class="pair">
@@ -65,7 +70,7 @@ function Crumbs({name}) {
     </nav>`;
 }
 
-function Head({bridge, settings, act}) {
+function Head({bridge, settings, deadline, act}) {
   const [asked, setAsked] = useState(false);
   const {name, paused} = bridge;
   const concern = ofBridge(bridge);
@@ -85,34 +90,40 @@ function Head({bridge, settings, act}) {
         ${bridge.config_state === 'enabled' && html`
           <button class=${`change ${paused ? 'primary' : ''}`} onClick=${() => setAsked(true)}>${paused ? 'Resume' : 'Pause'}</button>`}
       </div>
-      ${settings && html`<${Route} settings=${settings} />`}
+      ${settings && html`<${Route} state=${bridge} settings=${settings} />`}
       ${concern ? html`<div class="reason"><${Trouble} concern=${concern} /></div>`
         : bridge.status_reason && html`<p class="reason">${bridge.status_reason}.</p>`}
       ${(bridge.warnings ?? []).filter(({message}) => !bridge.findings.some(({detail}) => detail?.includes(message))).map(({message, advice}) => html`
-        <p key=${message} class="reason partial">${message}. ${advice && html`<span class="muted">${advice}.</span>`}</p>`)}
+        <p key=${message} class="reason partial">${withLocalTimes(message)}. ${advice && html`<span class="muted">${advice}.</span>`}</p>`)}
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
-                  action=${paused ? 'Resume' : 'Pause'} onClose=${() => setAsked(false)} onConfirm=${confirm}>
+                  action=${paused ? 'Resume' : 'Pause'} gone=${`Nothing was changed: ${name} was renamed or removed meanwhile.`}
+                  onClose=${() => setAsked(false)} onConfirm=${confirm}>
         ${paused
-          ? html`<p>The bridge will send its backlog.</p>`
-          : html`<p>The bridge will stop sending. Messages are queued on disk, up to the queue's limit, until you resume
-                   it or the service restarts.</p>`}
+          ? html`<p>The bridge will send ${deadline ? 'again' : 'its backlog'}.</p>`
+          : html`<p>The bridge will stop sending until you resume it, also after a restart.
+                   ${!deadline && ' Messages are queued on disk, up to the queue\'s limit.'}</p>`}
+        ${deadline && html`
+          <p class="problem">Messages that wait longer than its deadline of ${deadline} become dead letters, which cannot be resent.</p>`}
       <//>
     </section>`;
 }
 
-function Route({settings: {bridge, source, remote}}) {
+function Route({state, settings: {bridge, source, remote}}) {
+  const [fromFallback, toFallback] = [source, remote].map(({server}) => fallbackOf(state, server));
   return html`
     <p class="route">
-      <b title=${source.server}>${bridge.source ?? LOCAL}</b>
+      <b title=${fromFallback ?? source.server}>${bridge.source ?? LOCAL}</b>
+      ${fromFallback && html`<span>at</span><code>${fromFallback}</code><span>fallback for ${source.server}</span>`}
       <${User} broker=${source} />
       ${[bridge.filter_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}
       ${bridge.exclude_topic && html`
         <span>except</span> ${[bridge.exclude_topic].flat().map(filter => html`<code key=${filter}>${filter}</code>`)}`}
       <span class="arrow" aria-label="goes to">→</span>
-      <b title=${remote.server}>${bridge.remote}</b>
+      <b title=${toFallback ?? remote.server}>${bridge.remote}</b>
       <code>${bridge.remote_topic}</code>
       <span>at</span>
-      <code>${remote.server}</code>
+      <code>${toFallback ?? remote.server}</code>
+      ${toFallback && html`<span>fallback for ${remote.server}</span>`}
       <${User} broker=${remote} />
     </p>`;
 }

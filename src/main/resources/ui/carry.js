@@ -10,6 +10,7 @@ import {Confirm} from './parts.js';
 
 const PART_BYTES = 1 << 20;
 const LINE_FEED = 10;
+const GZIP_MAGIC = [0x1f, 0x8b];
 
 /**
  * The browser streams the export to disk, and reports its progress or failure.
@@ -96,12 +97,14 @@ export function RemoveButton({place, selection, act}) {
  * @returns {AsyncGenerator<{firstLine: number, body: Blob}>}
  */
 async function* parts(file, fromLine) {
-  const reader = (file.name.endsWith('.gz') ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream()).getReader();
+  const head = new Uint8Array(await file.slice(0, GZIP_MAGIC.length).arrayBuffer());
+  const isGzip = GZIP_MAGIC.every((byte, index) => head[index] === byte);
+  const reader = (isGzip ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream()).getReader();
   let line = 1;
   /** @type {{firstLine: number, pieces: BlobPart[], bytes: number}} */
   let part = {firstLine: fromLine, pieces: [], bytes: 0};
   const next = () => reader.read().catch(cause => {
-    const joined = file.name.endsWith('.gz') ? ': it is damaged, is not gzip, or joins several files, which only the command line reads' : '';
+    const joined = isGzip ? ': it is damaged, or joins several files, which only the command line reads' : '';
     throw new Error(`Cannot read the file at line ${line}${joined}`, {cause});
   });
   for (let read = await next(); !read.done; read = await next()) {
@@ -208,14 +211,25 @@ function ImportPreview({preview: {messages, origins, times, expired, repeated, w
     ${[...warnings].map(([kind, {messages: number, text}]) => html`<p key=${kind} class="problem">${exact(number)} of them ${text}.</p>`)}`;
 }
 
+/** @typedef {{name: string, size: number, line: number, id: string, firstLine: number}} Interruption */
+
 /** Where each interrupted import continues, by its place. It outlasts the dialog, and a reload of the page. */
 const interruptions = {
-  /** @returns {?{name: string, size: number, line: number, id: string}} */
+  /** @returns {?Interruption} */
   get: (/** @type {string} */ place) => JSON.parse(sessionStorage.getItem(`import ${place}`) ?? 'null'),
-  set: (/** @type {string} */ place, /** @type {Source} */ {file: {name, size}, fromLine: line, id}) =>
-    sessionStorage.setItem(`import ${place}`, JSON.stringify({name, size, line, id})),
+  set: (/** @type {string} */ place, /** @type {Interruption} */ stopped) => sessionStorage.setItem(`import ${place}`, JSON.stringify(stopped)),
   clear: (/** @type {string} */ place) => sessionStorage.removeItem(`import ${place}`),
 };
+
+/**
+ * @param {string} place
+ * @param {?File} file
+ * @returns {?Interruption} null unless the import of this file was interrupted
+ */
+function interruptionOf(place, file) {
+  const stopped = interruptions.get(place);
+  return stopped && stopped.name === file?.name && stopped.size === file.size ? stopped : null;
+}
 
 /** @param {{place: string, act: Act}} props */
 export function ImportButton({place, act}) {
@@ -238,6 +252,9 @@ function ImportDialog({place, act, onClose}) {
   const closed = useRef(false);
   useEffect(() => () => closed.current = true, []);
   const preview = checked?.source === source ? checked.preview : null;
+  const stopped = interruptionOf(place, file);
+  // The service forgets an ID when it restarts.
+  const duplicates = !importing && stopped && fromLine < stopped.line && preview?.repeated === 0;
 
   useEffect(() => {
     let current = true;
@@ -256,14 +273,17 @@ function ImportDialog({place, act, onClose}) {
     return () => current = false;
   }, [source]);
 
-  const edit = (/** @type {?File} */ next, /** @type {number} */ line, id = crypto.getRandomValues(new Uint32Array(2)).join('-')) => {
+  const edit = (/** @type {?File} */ next, /** @type {number} */ line) => {
+    // Under the ID of the interrupted import, the service skips what it has stored. It would also skip the lines before
+    // that import's first, so those need a new ID.
+    const earlier = interruptionOf(place, next);
+    const id = earlier && line >= (earlier.firstLine ?? 1) ? earlier.id : crypto.getRandomValues(new Uint32Array(2)).join('-');
     setProblem(null);
     setSource({file: next, fromLine: line, id});
   };
   const choose = (/** @type {{target: HTMLInputElement}} */ {target}) => {
-    const [next, stopped] = [target.files?.[0] ?? null, interruptions.get(place)];
-    const continued = stopped && stopped.name === next?.name && stopped.size === next.size ? stopped : null;
-    edit(next, continued?.line ?? 1, continued?.id);
+    const next = target.files?.[0] ?? null;
+    edit(next, interruptionOf(place, next)?.line ?? 1);
   };
   const start = async (/** @type {Event} */ event) => {
     // The dialog shows the progress, and how to continue.
@@ -271,10 +291,11 @@ function ImportDialog({place, act, onClose}) {
     setImporting(true);
     setProblem(null);
     let line = fromLine;
+    const firstLine = stopped && stopped.id === source.id ? stopped.firstLine : fromLine;
     try {
       const total = await importFile(place, source, (imported, nextLine) => {
         line = nextLine;
-        interruptions.set(place, {...source, fromLine: line});
+        interruptions.set(place, {name: file.name, size: file.size, line, id: source.id, firstLine});
         if (closed.current) {
           throw new Error('The import was cancelled');
         }
@@ -296,7 +317,7 @@ function ImportDialog({place, act, onClose}) {
     }
   };
   return html`
-    <${Confirm} open title="Import messages" action="Import" danger=${preview?.warnings.size > 0} ready=${Boolean(preview) && !importing}
+    <${Confirm} open title="Import messages" action="Import" danger=${preview?.warnings.size > 0 || duplicates} ready=${Boolean(preview) && !importing}
                 problem=${problem} onConfirm=${start} onClose=${onClose}>
       <p>The messages keep their arrival time, and lose the retain flag. Importing a file twice duplicates them.</p>
       <label class="named">Export file <input type="file" required disabled=${importing} onChange=${choose} /></label>
@@ -304,6 +325,7 @@ function ImportDialog({place, act, onClose}) {
         <input type="number" required min="1" disabled=${importing} value=${fromLine || ''}
                onInput=${(/** @type {{target: HTMLInputElement}} */ {target}) => edit(file, Number(target.value))} /></label>
       ${preview && html`<${ImportPreview} preview=${preview} />`}
+      ${duplicates && html`<p class="problem">The interrupted import has reached line ${stopped.line}. Starting earlier duplicates its messages.</p>`}
       ${progress && html`<p role="status">${progress}</p>`}
     <//>`;
 }

@@ -4,9 +4,9 @@ import {distance, moment, percent, rate, some} from './format.js';
 import {waiting} from './history.js';
 
 /** Those that need a person come first. */
-export const STATES = ['error', 'disconnected', 'partial', 'filling', 'starting', 'ok', 'disabled'];
+export const STATES = ['error', 'disconnected', 'partial', 'filling', 'starting', 'paused', 'ok', 'disabled'];
 
-const FINE = ['starting', 'ok', 'disabled'];
+const FINE = ['starting', 'paused', 'ok', 'disabled'];
 const DAY = 86_400_000;
 
 /** So much of a limit is nearly all. */
@@ -21,14 +21,17 @@ export const addressOf = {
 /** What to call a bridge: one that was just started is not broken, and one that is full within a day is not ok. */
 export function state(bridge) {
   const fills = bridge.full_at && new Date(bridge.full_at) - Date.now() < DAY;
-  return bridge.starting ? 'starting' : bridge.status === 'ok' && fills ? 'filling' : bridge.status;
+  if (bridge.starting || bridge.status !== 'ok') {
+    return bridge.starting ? 'starting' : bridge.status;
+  }
+  return fills ? 'filling' : bridge.paused ? 'paused' : 'ok';
 }
 
 /** What is wrong with a bridge, in numbers and sentences; null for nothing. */
 export function ofBridge(bridge) {
   const tone = state(bridge);
   if (FINE.includes(tone)) {
-    return tone === 'ok' && bridge.dead_letters > 0 ? {
+    return (tone === 'ok' || tone === 'paused') && bridge.dead_letters > 0 ? {
       names: [bridge.name], place: addressOf.bridge, tone: 'partial', dead: bridge.dead_letters, through: bridge.drained_at,
       what: 'Undelivered messages are kept', todo: bridge.last_dead_letter?.includes(': late: ') || bridge.drop_by_reason?.late > 0
         ? 'Late messages cannot be resent. Publish them again at the source if they are still wanted, and delete the dead letters'
@@ -48,6 +51,12 @@ export function ofBridge(bridge) {
   };
 }
 
+/** The fallback server in use instead of this primary, according to a bridge's warnings; undefined without a failover. */
+export function fallbackOf({warnings = []}, primary) {
+  const uses = warnings.filter(({kind}) => kind === 'fallback_server').map(({message}) => message.match(/fallback server (\S+) instead of (\S+)/));
+  return uses.find(use => use?.[2] === primary)?.[1];
+}
+
 /** How much of its limits a queue has used; 0 where it has none. */
 export function usedOf({limits, stats}) {
   const share = (used, limit) => typeof limit === 'number' ? percent(used, limit) : 0;
@@ -58,8 +67,8 @@ export function usedOf({limits, stats}) {
 export function ofQueue(queue) {
   const {name, stats} = queue;
   const used = Math.floor(usedOf(queue));
-  const holdsOutcomes = queue.source === '(none)' && queue.topic_filter === '#';
-  const alone = stats.subscribers === 0 && stats.messages > 0 && !holdsOutcomes && (!queue.group_levels || queue.consumers === 'workers');
+  const needsNoConsumer = queue.source === '(none)' && queue.topic_filter === '#' || queue.deadLettersOf?.length > 0;
+  const alone = stats.subscribers === 0 && stats.messages > 0 && !needsNoConsumer && (!queue.group_levels || queue.consumers === 'workers');
   const serious = stats.findings?.some(({kind, severity}) => severity === 'critical' || kind.startsWith('dropping')) ?? true;
   const common = {names: [name], place: addressOf.queue, waiting: stats.messages, dead: stats.dead_letters};
   return stats.problem ? {...common, tone: queue.paused || !serious ? 'partial' : 'error', what: stats.problem,
@@ -72,7 +81,7 @@ export function ofQueue(queue) {
       todo: `${alone ? `Start a client that subscribes to $queue/${name}` : 'Add consumers'}, or raise the limit before ${queue.when_full === 'wait' ? 'publishers wait' : 'the oldest messages are dropped'}`}
     : hasDeadLetters(queue.deadLetterQueue) ? {...common, tone: 'partial', calm: !queue.inaccessible, waiting: 0,
       what: `Its dead-letter queue ${queue.deadLetterQueue.name} holds undelivered messages`, todo: 'Fix the cause, and resend them there'}
-    : queue.inaccessible && !holdsOutcomes ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: stats.messages === 0,
+    : queue.inaccessible && !needsNoConsumer ? {...common, tone: 'partial', what: 'No client may consume this queue', calm: stats.messages === 0,
       todo: 'The listener needs a user with an ACL rule for it'}
     : alone ? {...common, tone: 'partial', what: 'No consumers', calm: true}
     : null;

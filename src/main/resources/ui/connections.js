@@ -2,12 +2,13 @@
 import {html, useRef, useState} from './vendor/preact-htm.js';
 import {DisconnectButton} from './actions.js';
 import * as api from './api.js';
+import {Stale} from './boundary.js';
 import {portsOf} from './devices.js';
 import {count, moment, rate, some} from './format.js';
 import {useLive} from './live.js';
 import {Alert} from './parts.js';
 
-/** @typedef {{at: string, clientid: string, username?: string, topic?: string, reason: string}} Refusal */
+/** @typedef {{at: string, clientid: string, username?: string, topic?: string, reason: string, action?: string, rule?: number}} Refusal */
 /**
  * @typedef {{clientid: string, username?: string, address: string, since: string, published: number, publish_rate: number,
  *     consumed: number, consume_rate: number, unstored: number, throttled: boolean, subscriptions: string[],
@@ -22,12 +23,33 @@ import {Alert} from './parts.js';
 const PAGE = 100;
 const MAX_ROWS = 1_000;
 
+/** @type {Record<string, string>} */
+const ACTIONS = {publish: 'publish to', subscribe: 'subscription to'};
+
+/**
+ * The reason of a refusal with the ACL rule that has decided, numbered as in the listener's form.
+ *
+ * @param {{reason: string, rule?: number}} refusal
+ */
+export function reasonWithRule({reason, rule}) {
+  if (rule !== undefined) {
+    return `${reason} (rule ${rule + 1})`;
+  }
+  return reason.endsWith('ACL rules') ? `${reason} (no rule allows it)` : reason;
+}
+
+/** @param {Refusal} refusal */
+function describe(refusal) {
+  const {action, topic} = refusal;
+  return html`${action && `${ACTIONS[action]} `}${topic && html`<code>${topic}</code>: `}${reasonWithRule(refusal)}`;
+}
+
 /** @param {{act: import('./actions.js').Act}} props */
 export function Connections({act}) {
   const search = useRef('');
   const limit = useRef(PAGE);
-  /** @type {{data: ?Listener, error: ?Error, refresh: () => void}} */
-  const {data: listener, error, refresh} = useLive(() => api.listener(search.current, limit.current), () => {}, 2_000);
+  /** @type {{data: ?Listener, error: ?Error, answered: ?Date, refresh: () => void}} */
+  const {data: listener, error, answered, refresh} = useLive(() => api.listener(search.current, limit.current), () => {}, 2_000);
   const find = (/** @type {{target: HTMLInputElement}} */ event) => {
     search.current = event.target.value.trim();
     refresh();
@@ -41,6 +63,7 @@ export function Connections({act}) {
   }
   const {port, problem, connections, connection_count: all, last_refusal: refusal} = listener;
   return html`
+    <${Stale} subject="The figures of the clients" live=${{error, answered}} />
     <section class="card head">
       <div class="title"><h1 tabindex="-1">Clients</h1><span class="spacer"></span>
         <a class="button change" href="#/config/listener">Users and rules</a></div>
@@ -88,7 +111,7 @@ function Client({connection, act}) {
         <td class="optional">${connection.subscriptions.join(', ')}</td>
         <td class="optional change amount"><${DisconnectButton} client=${connection} act=${act} /></td>
       </tr>
-      ${refusal && html`<tr><td colspan="3" class="refusal">${moment(refusal.at)}, ${refusal.topic && `${refusal.topic}: `}${refusal.reason}${
+      ${refusal && html`<tr><td colspan="3" class="refusal">${moment(refusal.at)}, ${describe(refusal)}${
         connection.refused > 0 && ` (${some(connection.refused, 'refused message')})`}</td></tr>`}
     </tbody>`;
 }
@@ -101,10 +124,10 @@ function RecentRefusals({refusals}) {
       <summary><h2>Recent refusals</h2> <span class="muted">up to three of each client</span></summary>
       <table class="compact" aria-label="Recent refusals">
         <thead><tr><th>Client ID</th><th>User</th><th>Refusal</th><th class="optional">Latest</th></tr></thead>
-        ${refusals.map(({at, clientid, username, topic, reason}) => html`
+        ${refusals.map(refusal => html`
           <tbody><tr>
-            <td>${clientid}</td><td>${username ?? 'anonymous'}</td><td>${topic && `${topic}: `}${reason}</td>
-            <td class="optional">${moment(at)}</td>
+            <td>${refusal.clientid}</td><td>${refusal.username ?? 'anonymous'}</td><td>${describe(refusal)}</td>
+            <td class="optional">${moment(refusal.at)}</td>
           </tr></tbody>`)}
       </table>
     </details>`;
@@ -128,7 +151,8 @@ function RefusedLogins({logins}) {
 }
 
 /** @param {{refusal: Refusal}} props */
-function LastRefusal({refusal: {at, clientid, username, topic, reason}}) {
+function LastRefusal({refusal}) {
+  const {at, clientid, username} = refusal;
   const client = username ? `user ${username}, client ${clientid}` : clientid;
-  return html`<p class="reason partial">Last refusal (${moment(at)}, ${client}): ${topic && html`<code>${topic}</code>: `}${reason}</p>`;
+  return html`<p class="reason partial">Last refusal (${moment(at)}, ${client}): ${describe(refusal)}</p>`;
 }

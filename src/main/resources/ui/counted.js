@@ -29,9 +29,9 @@ export async function inSteps(request) {
  * Counts a selection, and asks about that number. `onConfirm` gets the selection, limited to the counted messages.
  *
  * @param {{label: string, place: string, selection: Selection, title: (count: number) => string, action: string,
- *     dismiss?: string, danger?: boolean, onConfirm: (counted: Selection) => void, children: unknown}} props
+ *     dismiss?: string, danger?: boolean, onConfirm: (counted: Selection) => void, onClose?: () => void, children: unknown}} props
  */
-export function CountedButton({label, place, selection, title, onConfirm, children, ...dialog}) {
+export function CountedButton({label, place, selection, title, onConfirm, onClose, children, ...dialog}) {
   // Null while the dialog is closed.
   const [asked, setAsked] = useState(null);
   const latest = useRef(0);
@@ -47,6 +47,7 @@ export function CountedButton({label, place, selection, title, onConfirm, childr
   const close = () => {
     latest.current++;
     setAsked(null);
+    onClose?.();
   };
   return html`
     <button class="change" onClick=${open}>${label} …</button>

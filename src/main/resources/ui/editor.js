@@ -9,6 +9,7 @@ import {formerBridge, isRecovery, useContents} from './orphans.js';
 import {Alert} from './parts.js';
 import {ConfirmPlan} from './plan.js';
 import {Versions} from './versions.js';
+import {withLocalTimes} from './wording.js';
 
 const TEXT = 'text';
 const VERSIONS = 'versions';
@@ -211,7 +212,7 @@ function Plan({change, bridges, orphans, recover, source, children}) {
           <strong>${step}</strong> <b>${bridges.join(', ')}</b> <small>${remark}</small>
         </li>`)}
       ${steps.length + change.access_lost.length + change.access_gained.length === 0 && html`<li>No bridge is affected.</li>`}
-      ${without(change.notices, losses).map(notice => html`<li key=${notice} class=${isRecovery(notice) ? 'bad' : ''}>${notice}</li>`)}
+      ${without(change.notices, losses).map(notice => html`<li key=${notice} class=${isRecovery(notice) ? 'bad' : ''}>${withLocalTimes(notice)}</li>`)}
     </ul>
     ${leftBehind.map(orphan => html`<${RecoveryOffer} key=${orphan.directory} orphan=${orphan} recover=${recover} />`)}
     ${children}

@@ -10,6 +10,7 @@ import {Alert, Fixed} from './parts.js';
 import {ConfirmPlan} from './plan.js';
 import {Steps, topicFor, useTrial} from './trial.js';
 import {Trouble} from './troubles.js';
+import {withLocalTimes} from './wording.js';
 
 const START = {
   remote: 'cloud', server: '', username: '', password: '', tls: false, plain: false,
@@ -20,6 +21,8 @@ const START = {
 };
 
 const OUTCOMES = {verified: 'The message has arrived', acknowledged_not_verified: 'Acknowledged, not verified', failed: 'Verification failed'};
+
+const isPause = notice => notice.includes(' starts paused');
 
 const SOURCES = {[LOCAL]: 'local broker', [LISTENER]: 'listener'};
 const addressOfBroker = name => name in SOURCES ? `#/config/${name}` : `#/config/remotes/${name}`;
@@ -130,7 +133,7 @@ function keep(values) {
 }
 
 /** Makes the first remote and the first bridge; then {@link FirstMessage} has a message arrive. */
-export function FirstRun() {
+export function FirstRun({viewer}) {
   const [config, setConfig] = useState(null);
   const [values, show] = useState(START);
   const setValues = next => show(keep(next));
@@ -161,15 +164,18 @@ export function FirstRun() {
   const submit = request => send(async (tree, tag, {listener}) =>
     request({...tree, ...values.direct && {listener: await withDevice(listener, values)}}, tag));
   const create = async () => {
-    await submit(api.replace);
+    const {notices} = await submit(api.replace);
     keep(null);
-    location.hash = `#/first/${values.bridge}`;
+    // A paused bridge would hold the test message.
+    location.hash = `#/${notices.some(isPause) ? 'bridges' : 'first'}/${values.bridge}`;
   };
   const describe = ({losses, notices}) => ({
-    title: `Send stored messages to ${values.server}?`, action: 'Create and send them', dismiss: 'Back', danger: true,
+    dismiss: 'Back', danger: true,
+    ...notices.some(isPause) ? {title: `Continue the paused bridge ${values.bridge}?`, action: 'Create it paused'}
+      : {title: `Send stored messages to ${values.server}?`, action: 'Create and send them'},
     children: html`
-      ${[...notices.filter(isRecovery), ...losses].map(text => html`<p key=${text} class="problem">${text}.</p>`)}
-      <p>They were stored by an earlier bridge named ${values.bridge}. To start empty and leave them on disk, give this bridge another name.</p>`,
+      ${[...notices.filter(isRecovery), ...notices.filter(isPause), ...losses].map(text => html`<p key=${text} class="problem">${withLocalTimes(text)}.</p>`)}
+      <p>An earlier bridge was named ${values.bridge}. To start anew and leave its messages on disk, give this bridge another name.</p>`,
   });
   const save = async event => {
     event.preventDefault();
@@ -182,7 +188,7 @@ export function FirstRun() {
       const change = connection.ok && await submit(api.preview);
       if (!change) {
         setFailed(connection);
-      } else if (change.notices.some(isRecovery)) {
+      } else if (change.notices.some(isRecovery) || change.notices.some(isPause)) {
         setPlan(change);
       } else {
         await create();
@@ -195,6 +201,13 @@ export function FirstRun() {
   };
   if (!config) {
     return refusal ? html`<${Alert}>${refusal.message}<//>` : html`<p class="loading">Loading the configuration …</p>`;
+  }
+  if (viewer) {
+    return html`
+      <section class="card empty">
+        <h2>No bridges yet</h2>
+        <p>This account is read-only. An operator can create the first bridge here.</p>
+      </section>`;
   }
   if (config.readOnly) {
     return html`<${ByHand} why=${config.readOnly} />`;
@@ -311,7 +324,7 @@ export function FirstMessage({name, bridge}) {
   return html`
     <section class="card first arrival">
       <h1 tabindex="-1">${result?.ok ? OUTCOMES[result.outcome] : result && !result.running ? 'The message has not been delivered yet' : 'Test message'}</h1>
-      ${!result && !concern && html`<p class="muted" role="status">${name} is connecting …</p>`}
+      ${!result && !concern && html`<p class="muted" role="status">${name} is ${now === 'paused' ? 'paused. Resume it on its page.' : 'connecting …'}</p>`}
       ${concern && html`
         <div class="reason ${concern.tone}" role="status"><${Trouble} concern=${concern} /></div>
         <p class="muted">The test message will be sent once this is fixed.</p>`}

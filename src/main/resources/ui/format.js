@@ -60,6 +60,9 @@ export function duration(millis) {
     .join(SPACE);
 }
 
+/** The maximum of a date field. Without one, a browser accepts years of six digits, which Date cannot parse. */
+export const LATEST_TIME = '9999-12-31T00:00';
+
 /** A time of today as "06:15", any other with its day. */
 export function moment(when, seconds = false) {
   const time = new Date(when);

@@ -3,10 +3,12 @@ import {html} from './vendor/preact-htm.js';
 import {ConfirmButton, DisconnectButton, SendButton, deletionResult, resendResult} from './actions.js';
 import * as api from './api.js';
 import {addressOf} from './concerns.js';
+import {reasonWithRule} from './connections.js';
 import {CountedButton} from './counted.js';
 import {duration, moment, some, words} from './format.js';
 import {useLive} from './live.js';
 import {Alert} from './parts.js';
+import {withLocalTimes} from './wording.js';
 
 /** @typedef {import('./actions.js').Act} Act */
 /**
@@ -15,7 +17,7 @@ import {Alert} from './parts.js';
  * @typedef {{id: string, attempts: number, clientid?: string, inflight_ms: number}} Delivery
  * @typedef {{outcome: string, id: string, topic: string, stored_at: string, settled_at: string, deliveries: number, clientid?: string,
  *     payload?: string, username?: string, reason_code?: number, correlation_data?: string}} Outcome
- * @typedef {{at: string, action: string, username?: string, clientid?: string, topic?: string, reason: string}} Refusal
+ * @typedef {{at: string, action: string, username?: string, clientid?: string, topic?: string, reason: string, rule?: number}} Refusal
  * @typedef {{has_account: boolean, last_login?: string, last_disconnect?: string, refusals: Refusal[]}} Activity
  * @typedef {{clientid: string, username?: string, address: string, node: string, since: string, subscriptions: string[]}} Client
  * @typedef {{group: string, topic_filter: string, backlog: number, consumers: number, messages: Message[], deliveries: Delivery[],
@@ -55,7 +57,7 @@ export function GroupPage({queue, group, act}) {
       </div>
       ${error && html`<${Alert}>${error.message}<//>`}
       ${refusal && html`<${RefusalAdvice} refusal=${refusal} view=${view} queue=${queue.name} />`}
-      ${view?.queue_problem && html`<p class="reason partial">Problem of the queue: ${view.queue_problem}</p>`}
+      ${view?.queue_problem && html`<p class="reason partial">Problem of the queue: ${withLocalTimes(view.queue_problem)}</p>`}
       ${view?.warnings.map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
     </section>
     ${view && [Connection, Refusals, Backlog, DeadLetters, Outcomes].map(part => html`<${part} ...${parts} />`)}`;
@@ -70,7 +72,9 @@ export function GroupPage({queue, group, act}) {
 const isCurrent = ({at}, activity) => new Date(at) >= new Date(activity?.last_login ?? 0);
 
 /** @param {{refusal: Refusal, view: View, queue: string}} props */
-function RefusalAdvice({refusal: {action, username, topic, reason}, view, queue}) {
+function RefusalAdvice({refusal, view, queue}) {
+  const {action, username, topic} = refusal;
+  const reason = reasonWithRule(refusal);
   const form = html`<a href="#/config/listener">users and rules</a>`;
   if (action === 'login') {
     const lacksAccount = username === view.device && !view.activity?.has_account;
@@ -134,7 +138,7 @@ function Refusals({view: {activity}}) {
   const rows = (activity?.refusals ?? []).map(one => html`
     <${Row} key=${`${one.action} ${one.at}`} state=${one.action} tone=${isCurrent(one, activity) ? 'error' : 'disabled'}
             subject=${one.topic ?? one.username ?? one.clientid}
-            facts=${[one.reason, moment(one.at, true), !isCurrent(one, activity) && 'before the last login',
+            facts=${[reasonWithRule(one), moment(one.at, true), !isCurrent(one, activity) && 'before the last login',
               one.username && `user ${one.username}`, one.clientid && `client ${one.clientid}`]} />`);
   return rows.length > 0 && html`<${Part} title="Refusals" note="the latest of each kind" rows=${rows} />`;
 }

@@ -1,4 +1,6 @@
-import {useCallback, useEffect, useState} from './vendor/preact-htm.js';
+import {useCallback, useEffect, useRef, useState} from './vendor/preact-htm.js';
+
+const OVERDUE_SECONDS = 20;
 
 /**
  * What the service answers, asked for again and again while somebody looks.
@@ -8,14 +10,20 @@ import {useCallback, useEffect, useState} from './vendor/preact-htm.js';
  */
 export function useLive(ask, seen, period) {
   const [state, setState] = useState({data: null, error: null, answered: null});
+  const latestAsk = useRef(ask);
+  latestAsk.current = ask;
   const refresh = useCallback(async () => {
+    const fail = error => setState(before => ({...before, error}));
+    // A request that hangs leaves the figures as stale as one that fails.
+    const overdue = setTimeout(() => fail(new Error(`No response for ${OVERDUE_SECONDS} seconds.`)), OVERDUE_SECONDS * 1_000);
     try {
-      const data = await ask();
+      const data = await latestAsk.current();
       seen(data);
       setState({data, error: null, answered: new Date()});
     } catch (error) {
-      setState(before => ({...before, error}));
+      fail(error);
     }
+    clearTimeout(overdue);
   }, []);
 
   useEffect(() => {

@@ -1,10 +1,12 @@
-import {html, useEffect, useState} from './vendor/preact-htm.js';
+import {html, useEffect, useMemo, useRef, useState} from './vendor/preact-htm.js';
 import {ConfirmButton, deletionResult, resendResult} from './actions.js';
 import * as api from './api.js';
 import {ImportButton, RemoveButton, download} from './carry.js';
+import {addressOf} from './concerns.js';
 import {CountedButton, inSteps} from './counted.js';
-import {bytes, exact, moment, some, words} from './format.js';
+import {LATEST_TIME, bytes, exact, moment, some, words} from './format.js';
 import {Alert, SelectionActions} from './parts.js';
+import {withFieldNames, withLocalTimes} from './wording.js';
 
 const PREVIEW_LENGTH = 200;
 const PAGE_SIZE = 50;
@@ -14,6 +16,8 @@ const REFRESH_MILLIS = 2_000;
 const IDLE_FACTOR = 9;
 
 const KINDS = {waiting: 'Backlog', dead: 'Dead letters', all: 'All'};
+const FORWARDED_KINDS = {waiting: 'Dead letters', dead: 'Its own dead letters', all: 'All'};
+const LABELS = {topic: 'Topic filter', from: 'Arrived from', to: 'Arrived before'};
 const STATES = {waiting: 'Waiting', inflight: 'In flight'};
 
 /**
@@ -22,20 +26,30 @@ const STATES = {waiting: 'Waiting', inflight: 'In flight'};
  * @param place as in {@link api.messagesOf}
  * @param queued how many wait
  * @param dead how many were given up and kept; null where that is not counted
+ * @param holdsDeadLetters whether its backlog consists of the dead letters of other queues
+ * @param hasDeadline whether the service refuses to resend or import messages here
  */
-export function Messages({place, queued, dead, deadLetterQueue, expanded, cancellable, act}) {
+export function Messages({place, queued, dead, deadLetterQueue, holdsDeadLetters, hasDeadline, expanded, cancellable, act}) {
   const [open, setOpen] = useState(dead > 0 || expanded);
   const [form, setForm] = useState({topic: '#', contains: '', from: '', to: ''});
-  const [search, setSearch] = useState({state: dead > 0 ? 'dead' : 'waiting', filter: {topic: '#'}, rows: PAGE_SIZE});
+  const [search, setSearch] = useState({state: dead > 0 ? 'dead' : 'waiting', filter: {topic: '#'}, form, rows: PAGE_SIZE});
   const {state, filter} = search;
   const selection = {state, ...filter};
   const empty = {waiting: queued === 0, dead: dead === 0, all: false}[state];
   const {found, failure} = useSearch(place, open && search, empty);
   const messages = empty ? [] : found?.messages ?? [];
+  const forwardedPlace = deadLetterQueue && api.messagesOf.queue(deadLetterQueue.name);
+  const searchesForwarded = open && state !== 'waiting' && deadLetterQueue?.stats.messages > 0;
+  const forwardedSearch = useMemo(() => searchesForwarded && {...search, state: 'waiting'}, [searchesForwarded, search]);
+  const {found: forwarded, failure: forwardedFailure} = useSearch(forwardedPlace, forwardedSearch, false);
+  const foundNothing = found && !found.searching && messages.length === 0
+    && (!searchesForwarded || forwarded && !forwarded.searching && forwarded.messages.length === 0);
+  const hasMore = !empty && found?.cursor && !found.searching || forwarded?.cursor && !forwarded.searching;
   // Until the user searches, the fields promise another selection than the list has.
-  const unapplied = JSON.stringify(filterOf(form)) !== JSON.stringify(filter);
+  const unapplied = JSON.stringify(form) !== JSON.stringify(search.form);
 
-  const show = next => setSearch({state: next, filter: filterOf(form), rows: PAGE_SIZE});
+  const fields = useRef(null);
+  const show = next => fields.current.reportValidity() && setSearch({state: next, filter: filterOf(form), form, rows: PAGE_SIZE});
   const field = key => ({value: form[key], onInput: event => setForm({...form, [key]: event.target.value})});
   const change = async (operation, done) => {
     await act(operation, done);
@@ -43,8 +57,8 @@ export function Messages({place, queued, dead, deadLetterQueue, expanded, cancel
   };
 
   const counts = [
-    `${exact(queued)} queued`,
-    (dead > 0 || dead === 0 && !deadLetterQueue && !expanded) && some(dead, 'dead letter'),
+    holdsDeadLetters ? `${some(queued, 'dead letter')} of other queues` : `${exact(queued)} queued`,
+    (dead > 0 || dead === 0 && !deadLetterQueue && !holdsDeadLetters) && some(dead, 'dead letter'),
     deadLetterQueue && `${some(deadLetterQueue.stats.messages, 'message')} in its dead-letter queue ${deadLetterQueue.name}`,
   ];
 
@@ -54,31 +68,31 @@ export function Messages({place, queued, dead, deadLetterQueue, expanded, cancel
         <span class="muted">${counts.filter(Boolean).join(', ')}</span></summary>
       <div class="filters">
         <div class="chips" role="group" aria-label="Message state">
-          ${Object.entries(KINDS).map(([kind, label]) => html`
+          ${Object.entries(holdsDeadLetters ? FORWARDED_KINDS : KINDS).map(([kind, label]) => html`
             <button type="button" class="chip running" aria-pressed=${state === kind} onClick=${() => show(kind)}>${label}</button>`)}
         </div>
-        <${ImportButton} place=${place} act=${change} />
+        ${!hasDeadline && html`<${ImportButton} place=${place} act=${change} />`}
       </div>
-      <form class="filters search" onSubmit=${event => {
+      <form ref=${fields} class="filters search" onSubmit=${event => {
         event.preventDefault();
         show(state);
       }}>
-        <label>Topic filter <input type="search" ...${field('topic')} /></label>
+        <label>${LABELS.topic} <input type="search" ...${field('topic')} /></label>
         ${!found?.messages[0]?.redacted && html`<label>Payload contains <input type="search" ...${field('contains')} /></label>`}
-        <label>Arrived from <input type="datetime-local" ...${field('from')} /></label>
-        <label>Arrived before <input type="datetime-local" ...${field('to')} /></label>
+        <label>${LABELS.from} <input type="datetime-local" max=${LATEST_TIME} ...${field('from')} /></label>
+        <label>${LABELS.to} <input type="datetime-local" max=${LATEST_TIME} ...${field('to')} /></label>
         <button>Search</button>
       </form>
-      ${failure && html`<${Alert}>${failure}<//>`}
-      ${found?.notice && html`<p class="muted">${found.notice}</p>`}
-      ${found && !found.searching && messages.length === 0 && html`
+      ${(failure ?? forwardedFailure) && html`<${Alert}>${withFieldNames(failure ?? forwardedFailure, LABELS)}<//>`}
+      ${found?.notice && html`<p class="muted">${withLocalTimes(found.notice)}</p>`}
+      ${foundNothing && html`
         <p class="muted">No messages.${state !== 'all' && ` Choose "${KINDS.all}" to search the other states too.`}
           ${found.hints.map(hint => ` ${hint}`)}</p>`}
       ${messages.length > 0 && html`
         <${SelectionActions}>
           ${unapplied ? html`<span class="scarce" role="status">The list does not show this filter yet. Press Search.</span>` : html`
             <${Actions} key=${JSON.stringify(selection)} place=${place} selection=${selection} cancellable=${cancellable}
-                        resendable=${messages.some(message => message.reason)} act=${change} />
+                        resendable=${!hasDeadline && messages.some(message => message.reason)} act=${change} />
             <button onClick=${() => download(place, selection)}>${messages[0].redacted ? 'Download without payloads' : 'Download'}</button>
             ${state !== 'all' && html`<${RemoveButton} place=${place} selection=${selection} act=${change} />`}`}
         <//>
@@ -88,11 +102,21 @@ export function Messages({place, queued, dead, deadLetterQueue, expanded, cancel
           <${Message} key=${`${storeOf(message)} ${message.id}`} message=${message} showsState=${state === 'all'}>
             ${message.state !== 'delivered' && html`
               <${Actions} place=${place} selection=${{state: storeOf(message), id: message.id}} cancellable=${cancellable}
-                          resendable=${Boolean(message.reason)} act=${change} />`}
+                          resendable=${!hasDeadline && Boolean(message.reason)} act=${change} />`}
           <//>`)}
       </ul>
-      ${found?.searching && html`<p class="muted" role="status">Searching …</p>`}
-      ${!empty && found?.cursor && !found.searching && html`
+      ${forwarded?.messages.length > 0 && html`
+        <p class="muted">In its dead-letter queue <a href=${addressOf.queue(deadLetterQueue.name)}>${deadLetterQueue.name}</a>,
+          ${' '}by the time at which they arrived there:</p>
+        <ul>
+          ${forwarded.messages.map(message => html`
+            <${Message} key=${message.id} message=${message}>
+              <${Actions} place=${forwardedPlace} selection=${{state: 'waiting', id: message.id}} cancellable
+                          resendable=${Boolean(message.reason)} act=${change} />
+            <//>`)}
+        </ul>`}
+      ${(found?.searching || forwarded?.searching) && html`<p class="muted" role="status">Searching …</p>`}
+      ${hasMore && html`
         <div class="filters"><button onClick=${() => setSearch({...search, rows: search.rows + PAGE_SIZE})}>Load more</button></div>`}
     </details>`;
 }
@@ -151,7 +175,7 @@ function useSearch(place, search, empty) {
     };
   }, [place, search, empty]);
 
-  return {found: answer?.key === key ? answer : null, failure};
+  return {found: answer?.key === key ? answer : null, failure: search ? failure : null};
 }
 
 /** Resends or deletes one message, or all of a search. */
@@ -173,14 +197,13 @@ function Actions({place, selection, cancellable, resendable, act}) {
                              title=${number => `${verb} ${some(number, 'message')}${matching}?`}>${text}<//>`;
   const resend = which => act(() => inSteps(step => api.resend(place, {...which, ...step})), resendResult);
   const remove = which => {
-    setInflight(false);
     const cancel = () => api.deleteMessages(place, {...which, inflight});
     return act(inflight ? cancel : () => inSteps(step => api.deleteMessages(place, {...which, ...step})), deletionResult);
   };
   return html`
     ${resendable && ask('Resend', {action: 'Resend', onConfirm: resend},
       html`<p>The messages are added to the end of the queue${state === 'waiting' && ' that they came from'}. If delivery fails again, they return to the dead letters.</p>`)}
-    ${ask('Delete', {action: 'Delete permanently', danger: true, onConfirm: remove}, html`
+    ${ask('Delete', {action: 'Delete permanently', danger: true, onConfirm: remove, onClose: () => setInflight(false)}, html`
       <p>This cannot be undone.${!cancellable && state === 'waiting'
         && ' Messages in flight or being retried are kept; pause delivery first to include them.'}</p>
       ${cancellable && state === 'waiting' && html`

@@ -71,11 +71,21 @@ function Recovery({orphan, contents, bridges, act, onClose}) {
   const target = bridges.find(bridge => bridge.name === name);
   const disabled = target?.config_state === 'disabled';
   const patch = {bridges: {[name]: {renamed_from: orphan.bridge, ...disabled && {enable: true}}}};
+  const [forecast, setForecast] = useState(null);
+  useEffect(() => {
+    let current = true;
+    const show = (/** @type {object} */ plan) => current && setForecast({name, plan});
+    if (name) {
+      api.patchConfiguration(patch, true).then(show, failure => show({refusal: failure.message}));
+    }
+    return () => current = false;
+  }, [name]);
+  const plan = forecast?.name === name ? forecast.plan : null;
   const save = async () => {
     await api.patchConfiguration(patch, false);
     await act(() => Promise.resolve(), `${name} recovers ${orphan.bridge}.`);
   };
-  const describe = (/** @type {{losses?: string[]}} */ {losses = []}) => ({
+  const describe = (/** @type {{losses?: string[], refusal?: string}} */ {losses = [], refusal}) => ({
     title: `Recover ${orphan.bridge}?`, action: 'Recover', danger: losses.length > 0,
     children: html`
       <label class="named">Bridge that sends the messages
@@ -85,7 +95,8 @@ function Recovery({orphan, contents, bridges, act, onClose}) {
         </select></label>
       ${target && html`<p>${name} ${disabled ? 'will be enabled' : 'will reconnect'}, and take over <b>${contents ?? '…'}</b> for${' '}
         <b>${target.remote ?? 'its remote'}</b>. Its renamed_from is saved in the configuration.</p>`}
-      ${losses.map(loss => html`<p key=${loss} class="problem">${loss}.</p>`)}`,
+      ${losses.map(loss => html`<p key=${loss} class="problem">${loss}.</p>`)}
+      ${refusal && html`<p class="problem">${refusal}</p>`}`,
   });
-  return html`<${ConfirmPlan} plan=${{}} preview=${() => api.patchConfiguration(patch, true)} save=${save} describe=${describe} onClose=${onClose} />`;
+  return html`<${ConfirmPlan} plan=${plan} preview=${() => api.patchConfiguration(patch, true)} save=${save} describe=${describe} onClose=${onClose} />`;
 }

@@ -1,5 +1,5 @@
 import {html, useEffect} from './vendor/preact-htm.js';
-import {STATES, addressOf, ofBridge, state} from './concerns.js';
+import {STATES, addressOf, fallbackOf, ofBridge, state} from './concerns.js';
 import {LOCAL} from './draft.js';
 import {dropsOf} from './drops.js';
 import {FirstRun} from './first.js';
@@ -10,6 +10,7 @@ import {Orphans} from './orphans.js';
 import {Fill, Sparkline, StatusGlyph} from './parts.js';
 import {Troubles} from './troubles.js';
 import {useWay, Way} from './way.js';
+import {withLocalTimes} from './wording.js';
 
 const byUrgency = (one, other) =>
   STATES.indexOf(state(one)) - STATES.indexOf(state(other)) || one.name.localeCompare(other.name, 'en', {numeric: true});
@@ -33,7 +34,7 @@ export function Overview({data, active, history, concerns, view, setView, act}) 
   return html`
     <h1 class="hidden" tabindex="-1">Bridges</h1>
     <${Troubles} concerns=${concerns} warnings=${data.config.warnings} />
-    ${bridges.length === 0 ? html`<${FirstRun} />` : html`
+    ${bridges.length === 0 ? html`<${FirstRun} viewer=${data.viewer} />` : html`
       <${Summary} bridges=${bridges} total=${history.total} active=${active} />
       <${Filters} bridges=${bridges} columns=${columns} view=${view} setView=${setView} />
       <${Way} topic=${view.search.trim()} routes=${routes} />
@@ -59,8 +60,11 @@ function columnsOf(bridges, history, active) {
   ];
 }
 
-function routeOf({name, source, remote}, active) {
-  const server = active?.remotes?.[endOf({source, remote})]?.server;
+function routeOf(bridge, active) {
+  const {name, source, remote} = bridge;
+  const primary = active?.remotes?.[endOf(bridge)]?.server;
+  const fallback = fallbackOf(bridge, primary);
+  const server = fallback ? `${fallback} (fallback)` : primary;
   const filters = active?.bridges?.[name]?.filter_topic;
   return [`${source ?? LOCAL} → ${remote}`, filters, server].filter(part => part).map(part => [part].flat().join(', ')).join(' · ');
 }
@@ -69,6 +73,7 @@ function row(bridge, active) {
   const route = bridge.remote && routeOf(bridge, active);
   const reason = [
     bridge.status_reason ?? (state(bridge) === 'filling' && ofBridge(bridge).what),
+    withLocalTimes(bridge.warnings?.find(({kind}) => kind === 'paused')?.message.split(';')[0]),
     bridge.dead_letters > 0 && some(bridge.dead_letters, 'dead letter'),
     bridge.warnings?.some(({kind}) => kind === 'first_hop_failed') && 'the test of the source broker failed',
     bridge.drained_at && `drained in ${distance(bridge.drained_at)}`,

@@ -1,4 +1,4 @@
-import {html, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
+import {createContext, html, useContext, useEffect, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import {percent} from './format.js';
 
 export function Logo() {
@@ -11,7 +11,8 @@ const GLYPHS = {
   disconnected: 'M4 8h8',
   error: 'M4 4l8 8M12 4l-8 8',
   filling: 'M8 12V4M4.5 7.5L8 4l3.5 3.5',
-  disabled: 'M5.5 4v8M10.5 4v8',
+  paused: 'M5.5 4v8M10.5 4v8',
+  disabled: 'M4.5 11.5l7-7',
   starting: 'M8 4v4l2.5 2',
 };
 
@@ -28,7 +29,7 @@ export function StatusGlyph({status}) {
 export function StatusPill({status, paused}) {
   return html`
     <span class=${`pill ${status}`}>${status}</span>
-    ${paused && html`<span class="pill paused">paused</span>`}`;
+    ${paused && status !== 'paused' && html`<span class="pill paused">paused</span>`}`;
 }
 
 /**
@@ -90,6 +91,16 @@ export function SelectionActions({children}) {
     </div>`;
 }
 
+/** The name of the bridge or queue that the page shows. While a dialog is open, only a rename changes it. */
+export const Subject = createContext(undefined);
+
+/** Tells the user of a dialog that its bridge or queue has got another name since the dialog opened. */
+export function RenameNotice() {
+  const name = useContext(Subject);
+  const [opened] = useState(name);
+  return name !== opened && html`<p class="problem" role="status">${opened} was renamed to ${name} meanwhile. This now applies to ${name}.</p>`;
+}
+
 const GUARD_MILLIS = 800;
 
 /**
@@ -124,7 +135,7 @@ export function Confirm({open, title, children, action, danger, dismiss = 'Cance
     <dialog ref=${dialog} onClose=${onClose} aria-label=${title} onPointerDown=${() => guard.current?.playState === 'running' && ignoreTaps()}>
       <form method="dialog" onSubmit=${onConfirm}>
         <h2>${title}</h2>
-        <div class="prose">${children}</div>
+        <div class="prose">${open && html`<${RenameNotice} />`}${children}</div>
         ${problem && html`<${Alert}>${problem}<//>`}
         <div class="actions">
           <button type="button" class="plain" onClick=${() => dialog.current.close()}>${dismiss}</button>

@@ -28,12 +28,13 @@ function isWorse({losses: shown = []}, {losses: now = []}, tolerance) {
  * Repeats the dry run when the user confirms, and asks again if the loss has grown.
  *
  * @template {Forecast} T
- * @param {{plan: T, preview: () => Promise<?T>, save: () => Promise<unknown>, onClose: () => void,
- *     describe: (plan: T) => {title: string, action: string, danger: boolean, children: unknown}}} props `preview` yields null if the
- *     page shows a refusal itself
+ * @param {{plan: ?T, preview: () => Promise<?T>, save: () => Promise<unknown>, onClose: () => void,
+ *     describe: (plan: T | Forecast) => {title: string, action: string, danger: boolean, children: unknown}}} props `plan` is null while it
+ *     loads, and `preview` yields null if the page shows a refusal itself
  */
 export function ConfirmPlan({plan: first, preview, save, describe, onClose}) {
-  const [plan, setPlan] = useState(first);
+  const [grown, setGrown] = useState(null);
+  const plan = grown?.from === first ? grown.plan : first ?? {};
   const [problem, setProblem] = useState(null);
   const [busy, setBusy] = useState(false);
   const confirm = async (/** @type {SubmitEvent} */ event) => {
@@ -44,7 +45,7 @@ export function ConfirmPlan({plan: first, preview, save, describe, onClose}) {
     try {
       const now = await preview();
       if (now && isWorse(plan, now, plan === first ? TOLERANCE : LATER_TOLERANCE)) {
-        setPlan(now);
+        setGrown({from: first, plan: now});
         setProblem('Nothing was saved yet: more messages are affected than was shown. Check the list, and confirm again.');
       } else if (dialog?.isConnected && dialog.open) {
         if (now) {
@@ -59,5 +60,5 @@ export function ConfirmPlan({plan: first, preview, save, describe, onClose}) {
     setBusy(false);
   };
   const {children, ...dialog} = describe(plan);
-  return html`<${Confirm} open ...${dialog} ready=${!busy} problem=${problem} onConfirm=${confirm} onClose=${onClose}>${children}<//>`;
+  return html`<${Confirm} open ...${dialog} ready=${!busy && first !== null} problem=${problem} onConfirm=${confirm} onClose=${onClose}>${children}<//>`;
 }

@@ -1,8 +1,9 @@
 import {html, useLayoutEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {useFocusOnRefusal} from './focus.js';
-import {Alert} from './parts.js';
+import {Alert, RenameNotice} from './parts.js';
 import {ConfirmPlan} from './plan.js';
+import {withUnit} from './units.js';
 
 /** Fields that stay text also where that looks like a number. */
 const TEXTS = ['name', 'topic_filter', 'key_expression', 'priority_expression', 'dead_letter_queue', 'outcome_queue', 'source'];
@@ -39,8 +40,8 @@ const FIELDS = [
   {key: 'dead_letter_bytes', label: 'Dead-letter size limit', hint: 'Maximum total size of dead letters, such as 64MB; auto follows the free space'},
 ];
 
-/** Makes a queue, or changes what may be changed of one. */
-export function QueueForm({queue, queues, onClose, onSaved}) {
+/** Makes a queue, or changes what may be changed of one. `queue` has its settings from when the form opened, and `name` is current. */
+export function QueueForm({queue, name, queues, onClose, onSaved}) {
   const dialog = useRef(null);
   const existing = queue.name !== undefined;
   const before = existing ? flat(queue) : {};
@@ -57,19 +58,21 @@ export function QueueForm({queue, queues, onClose, onSaved}) {
     setSaving(false);
   };
   const save = async (created, takeOver) => {
-    const saved = existing ? await api.changeQueue(queue.name, edits) : await api.createQueue(edits, takeOver);
-    for (const name of created) {
-      await api.createQueue({name, topic_filter: '#', source: '(none)'});
+    const saved = existing ? await api.changeQueue(name, edits) : await api.createQueue(edits, takeOver);
+    const warnings = saved.warnings ?? [];
+    for (const other of created) {
+      await api.createQueue({name: other, topic_filter: '#', source: '(none)'})
+        .catch(failure => warnings.push(`${saved.name} was saved, but the queue ${other} was not created: ${failure.message}`));
     }
-    onSaved(saved.name, saved.warnings ?? []);
+    onSaved(saved.name, warnings);
   };
-  const preview = async () => existing ? api.previewQueue(queue.name, edits) : {};
+  const preview = async () => existing ? api.previewQueue(name, edits) : {};
   const submit = event => {
     event.preventDefault();
     attempt(async () => {
       const {losses = []} = await preview();
       const missing = [...new Set([edits.outcome_queue, edits.dead_letter_queue])]
-        .filter(name => name && !queues.some(one => one.name === name || one.former_names?.includes(name)));
+        .filter(other => other && other !== edits.name && !queues.some(one => one.name === other || one.former_names?.includes(other)));
       const renamed = queues.find(one => one.former_names?.includes(edits.name))?.name;
       if (losses.length + missing.length > 0 || renamed) {
         setAsked({losses, missing, created: missing, renamed, name: edits.name});
@@ -86,9 +89,10 @@ export function QueueForm({queue, queues, onClose, onSaved}) {
                   onChange=${value => setValues(changed(values, field.key, value))} />`)}
     </div>`;
   return html`
-    <dialog ref=${dialog} class="wide" onClose=${onClose} aria-label=${existing ? `Edit ${queue.name}` : 'New queue'}>
+    <dialog ref=${dialog} class="wide" onClose=${onClose} aria-label=${existing ? `Edit ${name}` : 'New queue'}>
       <form ref=${form} onSubmit=${submit}>
-        <h2>${existing ? `Edit ${queue.name}` : 'New queue'}</h2>
+        <h2>${existing ? `Edit ${name}` : 'New queue'}</h2>
+        <${RenameNotice} />
         ${inputs(fields.filter(({key}) => MAIN.test(key)))}
         <details open=${existing || Boolean(refusal)}>
           <summary>Limits, dispatching and dead letters</summary>
@@ -171,7 +175,7 @@ function flat({limits, ...queue}) {
   Object.entries(limits).forEach(([key, value]) => {
     values[`limits.${key}`] = value;
   });
-  return values;
+  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, withUnit(key, value)]));
 }
 
 /** Only the edited fields, so that another operator's change stays. An emptied field gets its default. */

@@ -2,6 +2,7 @@ import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {isReadWhole} from './access.js';
 import {SendButton} from './actions.js';
+import {Boundary} from './boundary.js';
 import {STATES, addressOf, hasDeadLetters, ofQueue, usedOf} from './concerns.js';
 import {ConsumerGuide, DeviceGuide} from './consume.js';
 import {bytes, count, duration, some} from './format.js';
@@ -13,15 +14,17 @@ import {Alert, Confirm, Fill, NameDialog, StatusGlyph} from './parts.js';
 import {Plots} from './plot.js';
 import {QueueForm, TakeOver} from './queueform.js';
 import {Trouble} from './troubles.js';
+import {withUnit} from './units.js';
 import {useWay, Way} from './way.js';
+import {withLocalTimes} from './wording.js';
 
 const NOBODY = [];
-const toneOf = queue => ofQueue(queue)?.tone ?? 'ok';
+const toneOf = queue => ofQueue(queue)?.tone ?? (queue.paused ? 'paused' : 'ok');
 const byUrgency = (one, other) =>
   STATES.indexOf(toneOf(one)) - STATES.indexOf(toneOf(other)) || one.name.localeCompare(other.name, 'en', {numeric: true});
 
 /** The list of message queues, or one of them. */
-export function QueuePages({name, group, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
+export function QueuePages({visit, name, group, active, live: {data: queues, error, refresh}, history, view, setView, act}) {
   const [form, setForm] = useState(null);
   const [asked, setAsked] = useState(null);
   const [renaming, setRenaming] = useState(false);
@@ -36,19 +39,19 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
   }
   const queue = queues.find(one => one.name === name);
   // The dialog follows the counts while it is open.
-  const doomed = queues.find(one => one.name === asked?.name) ?? asked;
+  const doomed = asked && (queue ?? asked);
   const rename = (to, takeOver) => change(() => api.renameQueue(name, to, takeOver), `${name} renamed to ${to}.`);
   if (queue && group !== undefined) {
-    return html`<${GroupPage} key=${`${name}/${group}`} queue=${queue} group=${group} act=${change} />`;
+    return html`<${GroupPage} key=${visit} queue=${queue} group=${group} act=${change} />`;
   }
   return html`
     ${noted.name === name && noted.warnings.filter(warning => !queue?.warnings?.includes(warning)).map(warning => html`
       <div key=${warning} class="banner warn" role="status">${warning}</div>`)}
     ${name === undefined
       ? html`<${QueueList} queues=${queues} history=${history} view=${view} setView=${setView} add=${() => setForm({})} />`
-      : html`<${QueuePage} name=${name} queue=${queue} active=${active} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
+      : html`<${QueuePage} key=${visit} name=${name} queue=${queue} active=${active} track=${history.of(name)} act=${change} edit=${() => setForm(queue)}
                            rename=${() => setRenaming(true)} remove=${() => setAsked(queue)} />`}
-    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} queues=${queues} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
+    ${form && html`<${QueueForm} key=${form.name ?? ''} queue=${form} name=${name} queues=${queues} onClose=${() => setForm(null)} onSaved=${(saved, warnings) => {
       // The page shows the source's current state, which this warning would outlast.
       setNoted({name: saved, warnings: warnings.filter(warning => !warning.startsWith('nothing is stored yet'))});
       setForm(null);
@@ -66,15 +69,17 @@ export function QueuePages({name, group, active, live: {data: queues, error, ref
     ${contested && html`
       <${Confirm} open danger title=${`Take over the subscribers of ${contested.holder}?`} action="Rename"
                   onClose=${() => setContested(null)} onConfirm=${() => rename(contested.name, true)}><${TakeOver} ...${contested} /><//>`}
-    <${Confirm} open=${asked !== null} title=${`Delete ${asked?.name}?`} action="Delete permanently" danger
+    <${Confirm} open=${asked !== null} title=${`Delete ${doomed?.name}?`} action="Delete permanently" danger
                 onClose=${() => setAsked(null)}
                 onConfirm=${() => {
-                  change(() => api.deleteQueue(asked.name), `${asked.name} was deleted.`);
+                  change(() => api.deleteQueue(doomed.name), `${doomed.name} was deleted.`);
                   location.hash = '#/queues';
                 }}>
       <p>This deletes <b>${some(doomed?.stats.messages ?? 0, 'message')}</b>${doomed?.stats.dead_letters > 0 && html`${' and '}
         <b>${some(doomed.stats.dead_letters, 'dead letter')}</b>`}. Subscriptions stay pending until a queue of this name exists again.</p>
-      <${Dependents} name=${asked?.name} queues=${queues} />
+      ${doomed?.deadLetterQueue?.stats.messages > 0 && html`
+        <p class="problem">Its dead letters in ${doomed.deadLetterQueue.name} stay there, but can no longer be resent, even to a new queue of this name.</p>`}
+      <${Dependents} name=${doomed?.name} queues=${queues} />
     <//>`;
 }
 
@@ -123,12 +128,13 @@ function row(queue) {
     href: addressOf.queue(queue.name),
     who: html`
       <${StatusGlyph} status=${toneOf(queue)} />
-      <span><strong>${queue.name}</strong><small class=${concern?.tone}>${concern?.what ?? (queue.paused ? 'Paused' : queue.topic_filter)}</small></span>`,
+      <span><strong>${queue.name}</strong><small class=${concern?.tone}>${withLocalTimes(concern?.what) ?? (queue.paused ? 'Paused' : queue.topic_filter)}</small></span>`,
   };
 }
 
 function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
   const concern = queue && ofQueue(queue);
+  const holdsDeadLetters = queue?.deadLettersOf.length > 0;
   return html`
     <nav class="crumbs" aria-label="Breadcrumb">
       <a href="#/queues">Queues</a> <span aria-hidden="true">/</span> <span aria-current="page">${name}</span>
@@ -156,39 +162,41 @@ function QueuePage({name, queue, active, track, act, edit, rename, remove}) {
         </p>
         ${concern && html`<div class="reason"><${Trouble} concern=${concern} /></div>`}
         ${queue.stats.findings?.filter(({kind, severity}) => kind !== 'no_consumers' && (!queue.stats.problem || severity === 'notice'))
-          .map(({message}) => html`<p key=${message} class="muted">${message}</p>`)}
+          .map(({message}) => html`<p key=${message} class="muted">${withLocalTimes(message)}</p>`)}
         ${(queue.warnings ?? []).map(warning => html`<p key=${warning} class="reason partial">${warning}</p>`)}
       </section>
-      ${active && queue.stats.subscribers === 0 && isReadWhole(queue) && html`
+      ${active && queue.stats.subscribers === 0 && isReadWhole(queue) && !holdsDeadLetters && html`
         <${ConsumerGuide} queue=${queue} settings=${active.queues?.listener ?? {}} source=${active.source} />`}
       ${active && queue.consumers === 'devices' && html`
         <${DeviceGuide} queue=${queue} settings=${active.queues?.listener ?? {}} source=${active.source} readOnly=${Boolean(active.read_only)} />`}
-      <${Plots} key=${`${name}-plots`} name=${name} track=${track} load=${api.history.queue} />
+      <${Boundary} key=${`${name}-plots`}><${Plots} name=${name} track=${track} load=${api.history.queue} /><//>
       <${Figures} queue=${queue} />
-      ${queue.group_levels > 0 && html`<${MessageGroups} key=${`${name}-groups`} queue=${name} />`}
-      <${Messages} key=${`${name}-messages`} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages}
-                   dead=${queue.stats.dead_letters ?? null} deadLetterQueue=${queue.deadLetterQueue} expanded=${hasDeadLetters(queue)}
-                   cancellable act=${act} />
+      ${queue.group_levels > 0 && html`<${Boundary} key="groups"><${MessageGroups} queue=${name} /><//>`}
+      <${Boundary} key="messages">
+        <${Messages} place=${api.messagesOf.queue(name)} queued=${queue.stats.messages} dead=${queue.stats.dead_letters ?? null}
+                     deadLetterQueue=${queue.deadLetterQueue} holdsDeadLetters=${holdsDeadLetters} expanded=${hasDeadLetters(queue)}
+                     cancellable act=${act} />
+      <//>
       <${Consumers} key=${`${name}-consumers`} queue=${queue} />
       <${Settings} queue=${queue} />`}`;
 }
 
-function Figures({queue: {stats, free_bytes: free, deadLetterQueue: target}}) {
+function Figures({queue: {stats, free_bytes: free, deadLetterQueue: target, deadLettersOf: origins}}) {
   const figures = [
-    ['Backlog', count(stats.messages)],
+    origins.length > 0 ? ['Dead letters', count(stats.messages), false, `of ${origins.join(', ')}`] : ['Backlog', count(stats.messages)],
     ['Size', bytes(stats.bytes), false, free > 0 && `${bytes(free)} free on the volume`],
     ['Oldest message', stats.oldest_age_ms > 0 ? duration(stats.oldest_age_ms) : 'none'],
     ['Consumers', count(stats.subscribers)],
     ['In flight', count(stats.inflight)],
-    ['Stored', count(stats.enqueued), false, ['deleted', 'exported']
-      .filter(reason => stats[reason] > 0).map(reason => `${count(stats[reason])} ${reason} since`).join(', ')],
+    ['Stored', count(stats.enqueued), false, Object.entries({resent: stats.resent, deleted: stats.deleted, exported: stats.exported})
+      .filter(([, number]) => number > 0).map(([reason, number]) => `${count(number)} ${reason} since`).join(', ')],
     ['Delivered', count(stats.delivered)],
     ['Acknowledged', count(stats.acked)],
     ['Rejected', count(stats.rejected)],
     ['Replaced', count(stats.replaced)],
     ['Expired', count(stats.expired)],
     ['Dropped', count(stats.dropped), stats.findings?.some(({kind}) => kind.startsWith('dropping')), stats.dropped > 0 && 'or dead-lettered'],
-    (!target || stats.dead_letters > 0) && ['Dead letters', count(stats.dead_letters ?? 0)],
+    (!target && origins.length === 0 || stats.dead_letters > 0) && [origins.length > 0 ? 'Its own dead letters' : 'Dead letters', count(stats.dead_letters ?? 0)],
     target && ['Dead-letter queue', count(target.stats.messages), false, html`in <a href=${addressOf.queue(target.name)}>${target.name}</a>`],
   ].filter(Boolean);
   return html`
@@ -251,7 +259,7 @@ function Settings({queue}) {
       <h2>Settings</h2>
       <dl class="fields">
         ${rows.map(([key, value]) => html`<div key=${key}><dt>${key}</dt><dd>${key.endsWith('_queue') && queue[key]
-          ? html`<a href=${addressOf.queue(value)}>${value}</a>` : String(value)}</dd></div>`)}
+          ? html`<a href=${addressOf.queue(value)}>${value}</a>` : String(withUnit(key, value))}</dd></div>`)}
       </dl>
     </section>`;
 }

@@ -1,9 +1,10 @@
 // Sends a bridge's delivered messages again: choose a period, see its size, then follow or cancel the replay.
 import {html, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
-import {bytes, count, some} from './format.js';
+import {LATEST_TIME, bytes, count, some} from './format.js';
 import {useLive} from './live.js';
 import {Alert, Confirm, SelectionActions} from './parts.js';
+import {withFieldNames} from './wording.js';
 
 /** @typedef {{from: string, to: string, topic: string}} Range */
 /** @typedef {{range: Range, messages: number, bytes: number, incomplete_before: ?string, cursor: string}} Preview */
@@ -11,25 +12,26 @@ import {Alert, Confirm, SelectionActions} from './parts.js';
 /** @typedef {{enabled: boolean, kept_messages: number, kept_bytes: number, kept_since: ?string, not_kept: number, problem: ?string, replay?: Progress}} Status */
 
 const DEFAULT_PERIOD = 2 * 3_600_000;
+const LABELS = {topic: 'Topic filter', from: 'From', to: 'To'};
 
 /** The value of a datetime-local input. @param {number} millis */
 const localTime = millis => new Date(millis - new Date(millis).getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
 const shownTime = (/** @type {string} */ time) => new Date(time).toLocaleString('en-GB');
 
-/** @param {{name: string}} props */
-export function Replay({name}) {
+/** @param {{name: string, hasDeadline: boolean}} props a bridge with a deadline refuses a replay */
+export function Replay({name, hasDeadline}) {
   const [open, setOpen] = useState(false);
   const toggle = (/** @type {{target: HTMLDetailsElement}} */ event) => setOpen(event.target.open);
   return html`
     <details class="card settings replay" onToggle=${toggle}>
       <summary><h2>Replay</h2> <span class="muted">send delivered messages again</span></summary>
-      ${open && html`<${Kept} name=${name} />`}
+      ${open && html`<${Kept} name=${name} hasDeadline=${hasDeadline} />`}
     </details>`;
 }
 
-/** @param {{name: string}} props */
-function Kept({name}) {
+/** @param {{name: string, hasDeadline: boolean}} props */
+function Kept({name, hasDeadline}) {
   /** @type {{data: ?Status, error: ?Error, refresh: () => Promise<void>}} */
   const {data: status, error, refresh} = useLive(() => api.replay.status(name), () => {}, 1_000);
   const [refusal, setRefusal] = useState(null);
@@ -45,17 +47,17 @@ function Kept({name}) {
   const problem = (refusal ?? error)?.message ?? status?.problem;
   const active = ['counting', 'sending'].includes(status?.replay?.state ?? '');
   return html`
-    ${problem && html`<${Alert}>${problem}<//>`}
+    ${problem && html`<${Alert}>${withFieldNames(problem, LABELS)}<//>`}
     ${status?.enabled === false && html`<p class="muted">This bridge keeps no delivered messages. Set <code>queue.keep_delivered</code>, for example to <code>24h</code>.</p>`}
     ${status?.enabled && html`
       <p class="muted">${some(status.kept_messages, 'delivered message')} kept (${bytes(status.kept_bytes)})${status.kept_since && `, since ${shownTime(status.kept_since)}`}.</p>
       ${status.not_kept > 0 && html`<p class="scarce">${some(status.not_kept, 'delivered message')} could not be kept.</p>`}
-      ${!active && html`<${Selection} name=${name} attempt=${attempt} />`}
+      ${!active && html`<${Selection} name=${name} hasDeadline=${hasDeadline} attempt=${attempt} />`}
       ${status.replay && html`<${ReplayProgress} replay=${status.replay} cancel=${active && (() => attempt(() => api.replay.cancel(name)))} />`}`}`;
 }
 
-/** @param {{name: string, attempt: (request: () => Promise<unknown>) => Promise<void>}} props */
-function Selection({name, attempt}) {
+/** @param {{name: string, hasDeadline: boolean, attempt: (request: () => Promise<unknown>) => Promise<void>}} props */
+function Selection({name, hasDeadline, attempt}) {
   const [from, setFrom] = useState(localTime(Date.now() - DEFAULT_PERIOD));
   const [to, setTo] = useState('');
   const [topic, setTopic] = useState('');
@@ -96,8 +98,8 @@ function Selection({name, attempt}) {
   });
   return html`
     <form class="filters" onSubmit=${measure}>
-      <label>From <input type="datetime-local" required value=${from} onInput=${edit(setFrom)} /></label>
-      <label>To <input type="datetime-local" value=${to} onInput=${edit(setTo)} /></label>
+      <label>From <input type="datetime-local" max=${LATEST_TIME} required value=${from} onInput=${edit(setFrom)} /></label>
+      <label>To <input type="datetime-local" max=${LATEST_TIME} value=${to} onInput=${edit(setTo)} /></label>
       <input type="search" aria-label="Topic filter of the replay" placeholder="Topic filter, such as devices/+/temp" value=${topic} onInput=${edit(setTopic)} />
       <button>Preview</button>
     </form>
@@ -105,7 +107,7 @@ function Selection({name, attempt}) {
       <${SelectionActions}>
         <span>This period has ${some(preview.messages, 'message')} (${bytes(preview.bytes)}).</span>
         ${preview.messages > 0 && html`
-          <button class="change" onClick=${() => setAsked('send')}>Send again …</button>
+          ${!hasDeadline && html`<button class="change" onClick=${() => setAsked('send')}>Send again …</button>`}
           <button class="change" onClick=${() => setAsked('delete')}>Delete copies …</button>
           <a href=${api.replay.exportUrl(name, preview.range)} download>Download</a>`}
       <//>

@@ -1,6 +1,7 @@
 import {html} from './vendor/preact-htm.js';
 import {addressOf, byUrgency, facts} from './concerns.js';
 import {Retry} from './retry.js';
+import {withLocalTimes} from './wording.js';
 
 /** More than can be read at once help nobody; all are in the lists. */
 const MOST = 5;
@@ -33,7 +34,7 @@ export function Trouble({concern, linked}) {
     ${names.slice(0, MOST_NAMES).map(name => html`<a key=${name} href=${place(name)}>${place === addressOf.queue && 'queue '}${name}</a> `)}
     ${names.length > MOST_NAMES && html`<span>and ${names.length - MOST_NAMES} more </span>`}`;
   return html`
-    ${findings.length === 0 ? html`<p>${links}<b>${what}</b>${told && `: ${told}`}.</p>` : html`
+    ${findings.length === 0 ? html`<p>${links}<b>${withLocalTimes(what)}</b>${told && `: ${told}`}.</p>` : html`
       ${findings.map((finding, index) => html`<${Finding} key=${index} finding=${finding}>${index === 0 && links}<//>`)}
       ${told && html`<p class="facts">${told[0].toUpperCase()}${told.slice(1)}.</p>`}`}
     ${todo && html`<p class="todo">${todo}.</p>`}
@@ -43,7 +44,7 @@ export function Trouble({concern, linked}) {
 function Finding({finding: {tone, title, since, detail, advice}, children}) {
   return html`
     <div class=${`finding ${tone ?? ''}`}>
-      <p>${children}<b>${title}</b>${since && ` ${facts({since})}`}${detail && `: ${detail}`}.</p>
+      <p>${children}<b>${withLocalTimes(title)}</b>${since && ` ${facts({since})}`}${detail && `: ${withLocalTimes(detail)}`}.</p>
       ${advice && html`<p class="todo">${advice}.</p>`}
     </div>`;
 }

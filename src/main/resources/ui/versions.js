@@ -1,14 +1,17 @@
 import {html, useCallback, useEffect, useState} from './vendor/preact-htm.js';
+import {inWords} from './changes.js';
 import {keyOf} from './draft.js';
 import * as api from './api.js';
+import {describeAction} from './audit.js';
 import {moment, some} from './format.js';
 import {Alert} from './parts.js';
 import {ConfirmPlan} from './plan.js';
+import {withUnit} from './units.js';
 
 /** What the configuration was before, how it differed, and who changed what. */
 export function Versions({config, bridges, orphans, plan: Plan, done}) {
   const {base, readOnly, load} = config;
-  const [found, setFound] = useState({versions: [], changes: []});
+  const [found, setFound] = useState(null);
   const [shown, setShown] = useState(null);
   const [planned, setPlanned] = useState(null);
   const [failure, setFailure] = useState(null);
@@ -52,10 +55,11 @@ export function Versions({config, bridges, orphans, plan: Plan, done}) {
     ${failure && html`<${Alert}><strong>Request failed.</strong> <span>${failure}</span><//>`}
     <section class="card settings versions">
       <h2>Earlier configurations</h2>
-      ${found.versions.length === 0 && html`<p class="muted">No earlier versions. One is kept each time you save.</p>`}
-      ${found.versions.length > 0 && html`<p class="muted">The active configuration is not listed. Restoring one keeps the active one here.</p>`}
+      ${!found && !failure && html`<p class="muted">Loading …</p>`}
+      ${found?.versions.length === 0 && html`<p class="muted">No earlier versions. One is kept each time you save.</p>`}
+      ${found?.versions.length > 0 && html`<p class="muted">The active configuration is not listed. Restoring one keeps the active one here.</p>`}
       <ul>
-        ${found.versions.map(({version, until}, index) => html`
+        ${found?.versions.map(({version, until}, index) => html`
           <li key=${version} data-version=${version}>
             <div class="title">
               <strong>Before the change at ${moment(until, true)}</strong> <span class="muted">${some(index + 1, 'change')} ago</span>
@@ -71,10 +75,11 @@ export function Versions({config, bridges, orphans, plan: Plan, done}) {
     </section>
     <section class="card settings versions">
       <h2>Audit log</h2>
-      ${found.changes.length === 0 && html`<p class="muted">No changes recorded.</p>`}
+      ${found?.changes.length === 0 && html`<p class="muted">No changes recorded.</p>`}
       <ul>
-        ${found.changes.slice(0, 100).map(({at, user, from, action}) => html`
-          <li key=${at + action}><span class="muted">${moment(at)}</span> <strong>${user}</strong> <code>${action}</code>${' '}
+        ${found?.changes.slice(0, 100).map(({at, user, from, action}) => html`
+          <li key=${at + action}><span class="muted">${moment(at)}</span> <strong>${user}</strong>${' '}
+            <span title=${action}>${describeAction(action) ?? html`<code>${action}</code>`}</span>${' '}
             <span class="muted">from ${from}</span></li>`)}
       </ul>
     </section>
@@ -83,12 +88,32 @@ export function Versions({config, bridges, orphans, plan: Plan, done}) {
                       onClose=${() => setPlanned(null)} />`}`;
 }
 
+/** What restoring does to one setting or section. The service reports an absent value as false. */
+function Difference({setting, now, then}) {
+  const isSection = value => typeof value === 'object' && !Array.isArray(value);
+  if (now === then) {
+    return 'would get its earlier secret';
+  }
+  if (isSection(now) || isSection(then)) {
+    return isSection(then) ? 'would be added' : 'would be removed';
+  }
+  const text = value => {
+    if (value === false && now !== true && then !== true) {
+      return 'not set';
+    }
+    if (setting === 'listener.rules') {
+      return value.map(inWords).join('; ') || 'none';
+    }
+    const shown = withUnit(setting, value);
+    return typeof shown === 'string' ? shown || '(empty)' : JSON.stringify(shown);
+  };
+  return html`would change from <del>${text(now)}</del> to <ins>${text(then)}</ins>`;
+}
+
 function Differences({differences}) {
-  const text = value => value === false ? 'no' : value === true ? 'yes' : typeof value === 'string' ? value || '(empty)'
-    : typeof value === 'object' && !Array.isArray(value) ? 'present' : JSON.stringify(value);
   return differences.length === 0 ? html`<p class="muted">No differences.</p>` : html`
     <dl class="changes">
       ${differences.map(({key, now, then}) => html`
-        <div key=${key}><dt>${keyOf({key})}</dt><dd><ins>${now === then ? 'Another secret' : text(then)}</ins> <span class="muted">would replace</span> <del>${text(now)}</del></dd></div>`)}
+        <div key=${key}><dt>${keyOf({key})}</dt><dd><${Difference} setting=${keyOf({key})} now=${now} then=${then} /></dd></div>`)}
     </dl>`;
 }

@@ -43,6 +43,8 @@ class DecisionsPageIT {
                         listener { address = "127.0.0.1", port = %3$d, allow_anonymous = true }
                         """.formatted(cloud.address(), Ports.free(), Ports.free()))
                 .property("mqtt-dq.local.server", "127.0.0.1:" + Ports.free())
+                .property("mqtt-dq.viewer.username", "guest")
+                .property("mqtt-dq.viewer.password", "only looking")
                 .start()
                 .awaitReady();
     }
