@@ -5,7 +5,7 @@ import {Alert, StatusGlyph} from './parts.js';
 import {inPlainTerms} from './wording.js';
 
 const CONNECTING = {name: 'DNS', tcp: 'TCP', tls: 'TLS', mqtt: 'Authentication'};
-const STEPS = {...CONNECTING, publish: 'Publish', disk: 'Disk', remote: 'Remote'};
+const STEPS = {...CONNECTING, publish: 'Publish', fallback: 'Fallback server', disk: 'Disk', remote: 'Remote'};
 
 /** Something that is tried step by step: [what came of it, try it, forget it]. */
 export function useTrial(ask) {
@@ -30,8 +30,8 @@ export function Steps({result, brief}) {
       ${result?.failure && html`<${Alert}>Cannot run the test: ${result.failure}<//>`}
       ${shown.length > 0 && html`
         <ul class="steps">
-          ${shown.map(({step, ok, millis, detail, advice}) => html`
-            <li key=${step} class=${ok ? 'ok' : 'error'}>
+          ${shown.map(({step, ok, millis, detail, advice}, index) => html`
+            <li key=${index} class=${ok ? 'ok' : 'error'}>
               <${StatusGlyph} status=${ok ? 'ok' : 'error'} />
               <div><strong>${STEPS[step]}</strong> <span class="muted">${millis} ms</span>
                 <p>${inPlainTerms(detail)}</p>${advice && html`<p class="todo">${advice}.</p>`}</div>

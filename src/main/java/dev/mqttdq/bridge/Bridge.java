@@ -7,6 +7,7 @@ import dev.mqttdq.bridge.status.BufferSnapshot;
 import dev.mqttdq.bridge.status.StatusRules;
 import dev.mqttdq.config.ReplyRoute;
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.egress.ConnectorPool;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.RemoteHistory;
@@ -71,6 +72,8 @@ final class Bridge implements RunningUnit {
 
     /** Forwards the source's retained messages again; null if the source is the listener. */
     private final @Nullable RetainedRestore restore;
+
+    private boolean restoring;
 
     private final InboundFlow inbound;
     private final OutboundFlow outbound;
@@ -158,6 +161,9 @@ final class Bridge implements RunningUnit {
         ingress.setCommitInterval(settings.queue().commitInterval());
         if (ingress instanceof IngressAdapter broker) {
             broker.setDeadline(settings.deadline());
+            if (wantsRetainedInNewSessions(settings)) {
+                broker.requestRetainedInNewSessions();
+            }
         }
         restore = ingress instanceof IngressAdapter broker
                 ? new RetainedRestore(
@@ -167,12 +173,22 @@ final class Bridge implements RunningUnit {
                         counters::failedConnects,
                         counters::exhaustedByCloses,
                         context.sources(),
-                        context.network().random())
+                        context.network(),
+                        context.engine().catalog())
                 : null;
         List<PartitionQueue> receiving = partitions.present();
         ingress.observeFull(() ->
                 receiving.stream().anyMatch(partition -> partition.snapshot().waitsAtLimit()));
         reconfigureIngress(settings);
+    }
+
+    /**
+     * Whether {@code retain_handling = auto} requests the retained messages in a new session. Without a session expiry
+     * each connect would repeat them, and with {@code site} two brokers would exchange their values.
+     */
+    private static boolean wantsRetainedInNewSessions(BridgeSettings settings) {
+        BrokerSettings source = settings.source();
+        return !source.isLocal() && !source.sessionExpiry().isZero() && settings.site() == null;
     }
 
     static Unbatcher.DeadLetterSink keepingIn(DeadLetters deadLetters, BridgeContext context) {
@@ -209,13 +225,7 @@ final class Bridge implements RunningUnit {
 
     @Override
     public void start() {
-        if (restore != null && ingress instanceof IngressAdapter broker && RetainedRestore.appliesTo(settings)) {
-            broker.setRetainedPolicy(restore);
-            partitions.dropOutdated(restore::outdatedCopies);
-            context.sources().add(settings.name(), restore);
-
-            ingressLoop.repeat(RETAINED_CHECK, () -> restore.check(connectors().snapshots(), outbound.reconnects()));
-        }
+        startRestore(settings);
         counters.clearOwnWarnings();
         if (unbatcher != null) {
             // Send no receipts through the listener. It has no subscriptions for them, and its PUBACK already proves
@@ -266,6 +276,20 @@ final class Bridge implements RunningUnit {
         watchSurplus();
     }
 
+    /** Starts restoring retained messages if these settings need that. An edit of the destination can add the need. */
+    private void startRestore(BridgeSettings now) {
+        if (restore != null
+                && ingress instanceof IngressAdapter broker
+                && !restoring
+                && RetainedRestore.appliesTo(now)) {
+            restoring = true;
+            broker.setRetainedPolicy(restore);
+            partitions.dropOutdated(restore::outdatedCopies);
+            context.sources().add(settings.name(), restore);
+            ingressLoop.repeat(RETAINED_CHECK, () -> restore.check(connectors().snapshots(), outbound.reconnects()));
+        }
+    }
+
     /** Applies a change of the settings that are read for each message. */
     void reconfigure(BridgeSettings next) {
         BridgeSettings before = currentSettings;
@@ -275,6 +299,7 @@ final class Bridge implements RunningUnit {
         partitions.reconfigure(next);
         if (restore != null) {
             restore.reconfigure(next);
+            startRestore(next);
         }
         reconfigureIngress(next);
     }

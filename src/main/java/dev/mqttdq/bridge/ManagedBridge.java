@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -330,10 +331,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     @Override
     protected Optional<String> clientId() {
-        if (isWanted() && !settings().source().isListener()) {
-            return Optional.of(subscription().clientId());
-        }
-        return Optional.empty();
+        return isWanted() ? Optional.of(subscription().clientId()).filter(id -> !id.isEmpty()) : Optional.empty();
     }
 
     private LocalSubscription subscription() {
@@ -342,7 +340,13 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
 
     static LocalSubscription subscription(Configuration now, BridgeSettings settings, SessionStore sessions) {
         if (settings.source().isListener()) {
-            return LocalSubscription.ofListener(settings.name(), settings.source(), Selection.of(settings));
+            LocalSubscription listener =
+                    LocalSubscription.ofListener(settings.name(), settings.source(), Selection.of(settings));
+            List<String> names = Stream.of(settings.name(), settings.renamedFrom())
+                    .filter(Objects::nonNull)
+                    .toList();
+            // A bridge with a deadline leaves a former session unread.
+            return settings.deadline().isZero() ? listener.succeeding(names, sessions) : listener;
         }
         String shareGroup = now.cluster().enabled() ? now.shareGroup(settings) : null;
         LocalSubscription subscription = LocalSubscription.of(

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps some <i>orphaned queues</i> open, which are the queues that removed or disabled bridges have left. One kind is
- * a queue into which a {@link SessionDrain} moves the messages of a broker session. The other is a queue that was
+ * a queue into which an {@link OrphanDrain} moves the messages of a broker session. The other is a queue that was
  * <i>set aside</i> by disabling its bridge, which must be open to <i>give way</i>: to drop its messages when the volume
  * is nearly full.
  *
@@ -77,7 +77,7 @@ final class OpenOrphans {
         Set<LogId> roots = new HashSet<>();
         wanted.forEach(one -> roots.add(one.root()));
         close(orphan -> !roots.contains(orphan.root) || !orphan.lease.equals(leaseOf(orphan.root)));
-        stopDrains(SessionDrain::isFinished);
+        stopDrains(OrphanDrain::isFinished);
         for (Wanted one : wanted) {
             try {
                 advance(one);
@@ -112,7 +112,7 @@ final class OpenOrphans {
         if (session != null && orphan.drain == null) {
             LocalSubscription subscription = new LocalSubscription(
                     session.bridge(), session.broker(), selections.load(session.bridge()), session.clientId(), null);
-            orphan.drain = new SessionDrain(subscription, partitions, orphan.lease, context);
+            orphan.drain = new OrphanDrain(subscription, partitions, orphan.lease, context);
         }
     }
 
@@ -224,10 +224,10 @@ final class OpenOrphans {
     }
 
     /** Drains stop in parallel, because each may wait several seconds for its broker. */
-    private void stopDrains(Predicate<SessionDrain> which) {
+    private void stopDrains(Predicate<OrphanDrain> which) {
         List<CompletableFuture<?>> stopping = new ArrayList<>();
         for (Orphan orphan : open.values()) {
-            SessionDrain drain = orphan.drain;
+            OrphanDrain drain = orphan.drain;
             if (drain != null && which.test(drain)) {
                 orphan.drain = null;
                 stopping.add(logFailure(CompletableFuture.runAsync(drain::stop, context.blockingTasks()), orphan));
@@ -274,7 +274,7 @@ final class OpenOrphans {
         private final boolean isSetAside;
         private final QueueCounters counters = new QueueCounters();
         private final CompletableFuture<BridgePartitions> partitions;
-        private @Nullable SessionDrain drain;
+        private @Nullable OrphanDrain drain;
         private long collectedOverflow;
 
         Orphan(String name, LogId root, Lease lease, boolean isSetAside) {

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores which messages each bridge accepts and has accepted. {@link TopicMoves} needs that to find the topics that an
- * edit has moved to another bridge, and {@link SessionDrain} needs it because a removed bridge has no settings any
+ * edit has moved to another bridge, and {@link OrphanDrain} needs it because a removed bridge has no settings any
  * more.
  */
 final class StoredSelections {

@@ -68,6 +68,10 @@ public final class InboundFlow {
     private final SerialLoop loop;
     private final HeapShare heap;
     private final SourceAdapter adapter;
+
+    /** Drains and ends the session at a broker, after the source has been changed to the listener; otherwise null. */
+    private final @Nullable IngressAdapter formerSource;
+
     private final IntegrationFlowRegistration registration;
     private boolean stopped;
 
@@ -90,16 +94,24 @@ public final class InboundFlow {
         flows = context.flows();
         loop = context.runtime().loop();
         heap = context.runtime().network().held();
+        ReceiveBudget budget = new ReceiveBudget(() -> Math.min(target.maxPendingBytes(), heap.bytes()));
         if (subscription.source().isListener()) {
             adapter = new ListenerAdapter(subscription, context, target.enqueued(), monitor);
+            formerSource = context.sessions()
+                    .formerSession(subscription)
+                    .map(session -> new IngressAdapter(
+                            session,
+                            context.sessions(),
+                            context.runtime(),
+                            budget,
+                            target.enqueued(),
+                            new SourceMonitor(subscription.bridge(), loop::nanoTime),
+                            adapter))
+                    .orElse(null);
         } else {
+            formerSource = null;
             adapter = new IngressAdapter(
-                    subscription,
-                    context.sessions(),
-                    context.runtime(),
-                    new ReceiveBudget(() -> Math.min(target.maxPendingBytes(), heap.bytes())),
-                    target.enqueued(),
-                    monitor);
+                    subscription, context.sessions(), context.runtime(), budget, target.enqueued(), monitor);
         }
         registration = flows.inbound(name + "-in", adapter, target.channels());
         heap.join();
@@ -115,6 +127,10 @@ public final class InboundFlow {
             throw new IllegalStateException("bug: " + registration.getId() + " is started after it was stopped");
         }
         registration.start();
+        if (formerSource != null) {
+            formerSource.retire();
+            formerSource.start();
+        }
     }
 
     /**
@@ -122,6 +138,9 @@ public final class InboundFlow {
      * broker redelivers them on the next connection.
      */
     public void drain() throws InterruptedException {
+        if (formerSource != null) {
+            formerSource.drain(DRAIN_TIMEOUT);
+        }
         adapter.drain(DRAIN_TIMEOUT);
     }
 
@@ -141,6 +160,9 @@ public final class InboundFlow {
         }
         stopped = true;
         try {
+            if (formerSource != null) {
+                formerSource.stop();
+            }
             flows.remove(registration);
             // Wait for the loop, because the adapter disconnects there, and the caller may close the loop next.
             loop.executeAndWait(() -> {}, DISCONNECT_TIMEOUT);

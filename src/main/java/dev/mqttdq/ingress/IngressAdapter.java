@@ -2,12 +2,12 @@ package dev.mqttdq.ingress;
 
 import dev.mqttdq.ingress.session.CatchUp;
 import dev.mqttdq.ingress.session.IngressState;
-import dev.mqttdq.ingress.session.RetainedMessages;
-import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.ingress.session.SessionContext;
 import dev.mqttdq.ingress.session.SessionHandover;
 import dev.mqttdq.ingress.session.SourceSession;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
+import dev.mqttdq.ingress.session.retained.RetainedMessages;
+import dev.mqttdq.ingress.session.retained.RetainedReplay;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.mqtt.ReceiveBudget;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives messages from a source broker for the inbound flow. It connects a {@link SourceSession} to a
@@ -64,7 +65,19 @@ public final class IngressAdapter extends SourceAdapter {
             ReceiveBudget budget,
             EnqueueCounter enqueued,
             SourceMonitor monitor) {
-        super(subscription, store, runtime, enqueued, monitor);
+        this(subscription, store, runtime, budget, enqueued, monitor, null);
+    }
+
+    /** @param output the adapter whose flow receives the messages; null for this one's own */
+    IngressAdapter(
+            LocalSubscription subscription,
+            SessionStore store,
+            ClientRuntime runtime,
+            ReceiveBudget budget,
+            EnqueueCounter enqueued,
+            SourceMonitor monitor,
+            @Nullable SourceAdapter output) {
+        super(subscription, store, runtime, enqueued, monitor, output);
         context = SessionContext.of(subscription, store, runtime, budget, monitor, move(), () -> deadline);
 
         receiver = new Receiver(context, filter, enqueued, this::session, window);
@@ -96,9 +109,14 @@ public final class IngressAdapter extends SourceAdapter {
         return session().untilNextAttempt();
     }
 
-    /** Sets which retained messages are stored and restored. Call it before the start. */
+    /** Sets which retained messages are stored and restored. */
     public void setRetainedPolicy(RetainedReplay.Policy policy) {
         context.retained().setPolicy(policy);
+    }
+
+    /** Makes each new session request the retained messages. Call it before the start. */
+    public void requestRetainedInNewSessions() {
+        context.retained().setWantedInNewSession(true);
     }
 
     /**

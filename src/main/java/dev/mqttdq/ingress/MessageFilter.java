@@ -64,10 +64,15 @@ final class MessageFilter {
         nanoTime = runtime.loop()::nanoTime;
         echoes = new Echoes(runtime, monitor);
         overlaps = new OverlapDeduplicator(subscription);
+        Stream<String> ofSource = sessions
+                .clientIds(subscription.bridge(), subscription.source().server())
+                .stream()
+                .flatMap(key -> sessions.earlierFilters(subscription.withClientId(key)).stream());
+        Stream<String> ofFormerServers = sessions.servers().undrainedOf(subscription).stream()
+                .flatMap(session -> session.filters().stream())
+                .filter(onWire -> !subscription.subscribedFilters().contains(onWire));
         earlierFilters = LocalSubscription.withoutShareGroup(
-                sessions.clientIds(subscription.bridge(), subscription.source().server()).stream()
-                        .flatMap(key -> sessions.earlierFilters(subscription.withClientId(key)).stream())
-                        .toList());
+                Stream.concat(ofSource, ofFormerServers).toList());
         subscription.filters().stream()
                 .filter(one -> one.brokerQueue().isPresent())
                 .forEach(unprovenQueues::add);

@@ -1,7 +1,7 @@
 package dev.mqttdq.ingress;
 
-import dev.mqttdq.ingress.session.RetainedReplay;
-import dev.mqttdq.ingress.session.SubscriptionIdentifiers;
+import dev.mqttdq.ingress.session.retained.RetainedReplay;
+import dev.mqttdq.ingress.session.retained.SubscriptionIdentifiers;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.packet.InboundPublish;

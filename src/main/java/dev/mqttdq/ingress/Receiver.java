@@ -2,12 +2,11 @@ package dev.mqttdq.ingress;
 
 import dev.mqttdq.ingress.session.Intake;
 import dev.mqttdq.ingress.session.OverlapDuplicates;
-import dev.mqttdq.ingress.session.RetainedMessages;
-import dev.mqttdq.ingress.session.RetainedReplay;
 import dev.mqttdq.ingress.session.SessionContext;
-import dev.mqttdq.ingress.session.SourceSession;
 import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
 import dev.mqttdq.ingress.session.monitor.SourceDeadline;
+import dev.mqttdq.ingress.session.retained.RetainedMessages;
+import dev.mqttdq.ingress.session.retained.RetainedReplay;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Moment;
@@ -48,7 +47,7 @@ final class Receiver implements Intake {
     private final BrokerDropWatch dropWatch;
     private final MessageFilter filter;
     private final EnqueueCounter enqueued;
-    private final Supplier<SourceSession> session;
+    private final Supplier<Session> session;
     private final HeldArrivals output;
     private final AtomicLong arrivals = new AtomicLong();
     private volatile @Nullable AckSequence acknowledgements;
@@ -60,7 +59,7 @@ final class Receiver implements Intake {
             SessionContext context,
             MessageFilter filter,
             EnqueueCounter enqueued,
-            Supplier<SourceSession> session,
+            Supplier<Session> session,
             CommitWindow window) {
         loop = context.runtime().loop();
         messageClock = context.runtime().messageClock();

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.integration.endpoint.MessageProducerSupport;
@@ -43,15 +44,28 @@ public abstract class SourceAdapter extends MessageProducerSupport {
             ClientRuntime runtime,
             EnqueueCounter enqueued,
             SourceMonitor monitor) {
+        this(subscription, store, runtime, enqueued, monitor, null);
+    }
+
+    /** @param output the adapter whose flow receives the messages; null for this one's own */
+    SourceAdapter(
+            LocalSubscription subscription,
+            SessionStore store,
+            ClientRuntime runtime,
+            EnqueueCounter enqueued,
+            SourceMonitor monitor,
+            @Nullable SourceAdapter output) {
         this.subscription = subscription;
         loop = runtime.loop();
         slowStorage = new RepeatedWarning(loop::nanoTime);
         move = store.callbacks().beginMove(subscription);
         filter = new MessageFilter(subscription, store, move, enqueued, monitor, runtime);
-        window = new CommitWindow(
-                loop,
-                subscription.source().receiveMaximum(),
-                batch -> sendMessage(new GenericMessage<>(new Arrival.Batch(batch))));
+        window = output != null
+                ? output.window
+                : new CommitWindow(
+                        loop,
+                        subscription.source().receiveMaximum(),
+                        batch -> sendMessage(new GenericMessage<>(new Arrival.Batch(batch))));
     }
 
     public TopicMove move() {

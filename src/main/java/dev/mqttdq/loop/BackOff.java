@@ -61,6 +61,11 @@ public final class BackOff {
         return Duration.ofMillis(100 + (long) (150 * random.nextDouble()));
     }
 
+    /** The back-off for draining a session at a server that is no longer in use: 1 s to 5 min. */
+    public static BackOff ofFormerSession(RandomGenerator random) {
+        return new BackOff(Duration.ofSeconds(1), Duration.ofMinutes(5), random);
+    }
+
     /** The back-off for a subscription that the broker refuses: 5 s to 60 s. */
     public static BackOff ofSubscription() {
         return new BackOff(STEADY, LONGEST, () -> 0);

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt;
 
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** Receives incoming messages on the I/O thread; must not block. */
 @FunctionalInterface
@@ -32,4 +33,30 @@ public interface MessageListener {
      * on a connection that is shared or closing.
      */
     default void lost(String topic) {}
+
+    /** A listener that changes each message before it passes it to this one. */
+    default MessageListener mapping(UnaryOperator<InboundPublish> change) {
+        MessageListener next = this;
+        return new MessageListener() {
+            @Override
+            public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
+                next.arrived(connection, publishes.stream().map(change).toList());
+            }
+
+            @Override
+            public void released(int packetId) {
+                next.released(packetId);
+            }
+
+            @Override
+            public void sessionCreated() {
+                next.sessionCreated();
+            }
+
+            @Override
+            public void lost(String topic) {
+                next.lost(topic);
+            }
+        };
+    }
 }

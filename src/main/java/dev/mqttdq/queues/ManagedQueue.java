@@ -202,11 +202,10 @@ final class ManagedQueue extends ManagedUnit<PartitionQueue, MessageQueue> {
 
     @Override
     protected Optional<String> clientId() {
-        if (!commonSettings.hasSession()) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                commonSettings.subscription(definition, context.sessions()).clientId());
+        return Optional.of(commonSettings
+                        .subscription(definition, context.sessions())
+                        .clientId())
+                .filter(id -> !id.isEmpty());
     }
 
     @Override

@@ -38,6 +38,7 @@ public enum WarningKind implements Labelled {
     RECEIPT_FAILED(Effect.DEGRADED, Lifetime.EVENT, LogPolicy.SUMMARIZED),
     SHARED_SUBSCRIPTION_UNVERIFIED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     HANDOVER_INCOMPLETE(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
+    SESSION_UNDRAINED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.HOURLY),
     MOVE_PENDING(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     QOS_DOWNGRADED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
     SESSION_EXPIRY_REDUCED(Effect.DEGRADED, Lifetime.SESSION, LogPolicy.ON_CHANGE),
@@ -54,6 +55,7 @@ public enum WarningKind implements Labelled {
 
     // The connections to a broker
     FALLBACK_SERVER(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
+    SERVER_FAILED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     PROTOCOL_DOWNGRADED(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     SINGLE_CONNECTION(Effect.NOTICE, Lifetime.CONDITION, LogPolicy.NONE),
     CONNECTIONS_DISPLACED(Effect.DEGRADED, Lifetime.EVENT, LogPolicy.HOURLY),

@@ -219,7 +219,7 @@ class AnnouncedChangesIT {
     }
 
     @Test
-    void aNewAddressOfTheSourceIsAnnouncedAndTheSameBrokerResumesTheSession() {
+    void aNewAddressOfTheSourceLosesNothingAndTheSameBrokerResumesTheSession() {
         String direct = config(bridge("up", ""));
         try (TcpProxy oldAddress = TcpProxy.to(site);
                 Subscriber subscriber = Subscriber.to(cloud, "up/#");
@@ -233,11 +233,9 @@ class AnnouncedChangesIT {
             JsonNode losses = put(service, "?dry_run=true", direct).path("losses");
             put(service, "", direct);
 
-            assertThat(losses.valueStream().map(JsonNode::asString))
-                    .singleElement()
-                    .asString()
-                    .contains("Bridge up: this change abandons its session at the local broker (server)");
+            assertThat(losses).isEmpty();
             assertThat(subscriber.awaitDistinct(50).outOfOrder()).isEmpty();
+            service.status().awaitOk("up");
         }
     }
 

@@ -45,6 +45,8 @@ class StandbyIT {
                         .start()
                         .awaitReady()) {
             service.status().awaitOk("down");
+            assertThat(service.status().post("/remotes/shore/test", "").toString())
+                    .contains("\"fallback\"", toStandby.address() + ": accepted");
 
             // The link fails, and both servers return together.
             toStandby.refuse();
@@ -69,8 +71,18 @@ class StandbyIT {
                     .lines()
                     .anyMatch(line -> line.matches("mqtt_dq_server_in_use\\{role=\"fallback\".* 1.0")));
 
+            // Commands wait at the standby when the primary returns, and a cut interrupts their delivery.
+            toStandby.refuse();
+            try (Publisher shore = Publisher.to(standby).payloadBytes(1_000)) {
+                shore.publishEach(600, 1, "commands/backlog");
+                assertThat(shore.awaitAcknowledged()).as("failed messages").isZero();
+            }
             toPrimary.accept();
-            await().atMost(Duration.ofMinutes(1)).until(() -> service.log().contains("ended the session"));
+            await().until(() -> service.bridge("down").toString().contains("session_undrained"));
+            toStandby.cutAfter(TcpProxy.Direction.TO_CLIENT, 250_000);
+            toStandby.accept();
+            await().atMost(Duration.ofMinutes(2)).until(() -> service.log().contains("drained and ended the session"));
+            assertThat(device.awaitDistinct(601).outOfOrder()).isEmpty();
             Publisher.publishAll(standby, 1, 1, "commands/stale");
             Publisher.publishAll(local, 1, 1, "engine/return");
             Publisher.publishAll(primary, 1, 1, "commands/return");

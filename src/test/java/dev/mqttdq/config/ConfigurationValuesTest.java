@@ -42,7 +42,7 @@ class ConfigurationValuesTest {
                         Map.entry("session_expiry_s", 1_209_600L),
                         Map.entry("receive_maximum", 65_535),
                         Map.entry("subscribe_qos", 2),
-                        Map.entry("retain_handling", 2)));
+                        Map.entry("retain_handling", "auto")));
     }
 
     @ParameterizedTest

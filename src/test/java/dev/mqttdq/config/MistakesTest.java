@@ -33,6 +33,15 @@ class MistakesTest {
             remotes.r.ssl.cacertfile = ca.pem                             | ssl.enable: is required with other ssl settings
             remotes.r.ssl.verify = verify_peer                            | ssl.enable: is required with other ssl settings
             remotes.r.server = "cloud.example:8883"                       | ssl.enable: is required with port 8883
+            remotes.r.fallback_servers = ["b.example:8883"]               | ssl.enable: is required with port 8883
+            remotes.r.fallback_servers = ["mqtts://b.example"]            | has a mqtts:// URL that needs another ssl.enable than server
+            remotes.r.fallback_servers = ["ws://b.example"]               | has a ws:// URL that needs another transport than server
+            remotes.r.fallback_servers = ["b.example", "B.example:1883"]  | must not repeat a server, but its entry 2 does
+            remotes.r.fallback_servers = ["cloud.example"]                | must not repeat a server, but its entry 1 does
+            remotes.r.fallback_servers = [a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q] | must have at most 16 servers
+            remotes.r.fallback_servers = ["${EMQXDQ_STANDBY}"]            | a variable can stand only for the whole list
+            remotes.r.fallback_servers = ["localhost:1883"]               | must not create a loop
+            remotes.r.fallback_servers = ["x-ats.iot.eu-west-1.amazonaws.com"] | profile: is required, because a fallback server looks like aws-iot-core
             remotes.r { username = u, password = Kq7tulip4 }              | ssl.enable: is required with a password
             bridges.b.exclude_topic = "camera/#"                          | excludes nothing, because no topic of filter_topic matches camera/#; write the whole topic at the source, as in home/camera/#
             bridges.b.exclude_topic = "home/*/camera"                     | use + for one level
@@ -250,5 +259,23 @@ class MistakesTest {
                 .singleElement()
                 .asString()
                 .contains("must have at most 1000 filters");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            mqtts://a.example     | mqtts://b.example        | b.example:8883
+            mqtts://a.example     | b.example                | b.example:8883
+            a.example             | b.example                | b.example:1883
+            wss://a.example/mqtt2 | wss://b.example:81/mqtt2 | b.example:81
+            """)
+    void aFallbackServerIsWrittenLikeTheServer(String server, String fallback, String address) {
+        String setting = "remotes.r { server = \"%s\", fallback_servers = [\"%s\"] }".formatted(server, fallback);
+
+        assertThat(ConfigurationSources.hocon(FILE + setting)
+                        .load()
+                        .broker("r")
+                        .servers()
+                        .get(1))
+                .hasToString(address);
     }
 }

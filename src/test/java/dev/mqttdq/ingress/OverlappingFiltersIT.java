@@ -5,7 +5,7 @@ import static io.netty.handler.codec.mqtt.MqttMessageType.SUBSCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mqttdq.ingress.session.SubscriptionIdentifiers;
+import dev.mqttdq.ingress.session.retained.SubscriptionIdentifiers;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.testkit.EmbeddedBroker;

@@ -527,7 +527,8 @@ class LinkScenariosTest {
                         .formatted(GatewaySite.REMOTE_PORT)
                 + "\nremotes.cloud.server = \"127.0.0.1:2\"");
 
-        awaitOk(ofSeconds(4), "up");
+        // The primary gets 30 s to restart.
+        awaitOk(ofSeconds(30 + 4), "up");
 
         site.uplink.setState(Link.State.REFUSING);
         site.run(ofMinutes(10));

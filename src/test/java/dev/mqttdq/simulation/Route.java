@@ -1,6 +1,7 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.config.settings.BridgeSettings;
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.Records;
@@ -58,7 +59,7 @@ record Route(
                 Long.MAX_VALUE,
                 queue.deadLetterBytes() > 0,
                 limitsSize,
-                bridge.restoreRetained() || bridge.source().retainHandling() != 2,
+                bridge.restoreRetained() || replaysRetained(bridge.source()),
                 true,
                 bridge.liveFirst(),
                 bridge.batch().receipts(),
@@ -102,5 +103,10 @@ record Route(
     /** The host that delivers its messages to the destination. */
     String lastHost() {
         return receiver == null ? host : receiver;
+    }
+
+    private static boolean replaysRetained(BrokerSettings source) {
+        boolean isAuto = source.retainHandling() == BrokerSettings.AUTO_RETAIN_HANDLING;
+        return isAuto ? !source.isLocal() : source.retainHandling() != 2;
     }
 }

@@ -2,13 +2,18 @@ package dev.mqttdq.simulation;
 
 import static dev.mqttdq.simulation.Link.State.REFUSING;
 import static dev.mqttdq.simulation.Link.State.UP;
+import static io.netty.handler.codec.mqtt.MqttMessageType.CONNECT;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBLISH;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.simulation.BrokerPolicy.Verdict;
+import dev.mqttdq.simulation.ModelBroker.Publication;
 import dev.mqttdq.simulation.StandbySite.Server;
 import dev.mqttdq.status.Warning;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -26,6 +31,8 @@ class StandbyScenariosTest {
 
     private static final String EXACT_ID = "remotes.cloud.clientid = boat";
     private static final String MQTT_3 = "remotes.cloud.proto_ver = v4";
+
+    private static final int RESTART_SECONDS = 30;
 
     @TempDir
     private Path directory;
@@ -48,7 +55,7 @@ class StandbyScenariosTest {
 
     private void failOver() {
         primary.setState(REFUSING);
-        boat.run(4);
+        boat.run(RESTART_SECONDS + 4);
     }
 
     @AfterEach
@@ -81,7 +88,7 @@ class StandbyScenariosTest {
         "false, bridges.down.deadline = 30s",
         "true, bridges.down.deadline = 30s"
     })
-    void bothDirectionsMoveWithinFiveSecondsAndReturn(boolean cluster, String settings) {
+    void bothDirectionsMoveAndReturn(boolean cluster, String settings) {
         startAndFailOver(cluster, settings);
         assertThatBothDirectionsUse(standby);
         assertThat(warnings("up")).contains("fallback_server");
@@ -131,7 +138,7 @@ class StandbyScenariosTest {
     void aSecondFailoverDeliversNoStaleCommand(String settings) {
         startAndFailOver(false, settings);
         primary.setState(UP);
-        boat.run(60);
+        boat.run(120);
         standby.command();
 
         failOver();
@@ -268,5 +275,167 @@ class StandbyScenariosTest {
         assertThatBothDirectionsUse(primary);
         assertThat(warnings("down")).containsExactly("session_lost");
         assertThat(boat.site.bridge("down").status()).isEqualTo(BridgeStatus.OK);
+    }
+
+    @Test
+    void aPrimaryThatRestartsIsNotLeft() {
+        create(false);
+        boat.start("");
+
+        primary.setState(REFUSING);
+        String reading = boat.reading();
+        boat.run(20);
+        primary.setState(UP);
+        boat.run(60);
+
+        assertThat(primary.readings).containsExactly(reading);
+        assertThat(standby.connects).allMatch(id -> id.endsWith("-probe"));
+    }
+
+    @Test
+    void theTimeForARestartDoesNotRunOutDuringAnOutageOfTheLink() {
+        create(false);
+        boat.start("");
+        boat.setLink(REFUSING);
+        boat.run(600);
+        String reading = boat.reading();
+
+        primary.setState(REFUSING);
+        boat.setLink(UP);
+        boat.run(25);
+        primary.setState(UP);
+        boat.run(120);
+
+        assertThat(primary.readings).containsExactly(reading);
+    }
+
+    @Test
+    void aStandbyThatNobodyReadsDiscardsNothing() {
+        create(false);
+        boat.start("");
+        publishReadings(10);
+        standby.hasSubscriber = false;
+        failOver();
+        List<String> readings = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            readings.add(boat.reading());
+            boat.run(10);
+        }
+
+        primary.setState(UP);
+        boat.run(120);
+
+        assertThat(primary.readings).containsAll(readings);
+    }
+
+    @Test
+    void aTopicWithoutSubscriberAtAStandbyThatIsReadWaitsOnlyAsLongAsUsual() {
+        create(false);
+        boat.start("");
+        boat.site.local.publish("engine/unread", "known");
+        publishReadings(10);
+        standby.broker.model.policies.add(0, new BrokerPolicy() {
+            @Override
+            public Verdict onPublish(ModelConnection connection, Publication message, int packetId, boolean duplicate) {
+                return message.topic().equals("engine/unread") ? Verdict.NO_SUBSCRIBERS : Verdict.ACCEPT;
+            }
+        });
+        failOver();
+
+        boat.site.local.publish("engine/unread", "unread");
+        publishReadings(180);
+        boat.run(5);
+
+        assertThat(boat.site.bridge("up").buffered()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPrimaryThatAcceptsConnectionsAndAcknowledgesNothingIsLeft(boolean answersPings) {
+        create(false);
+        boat.start("");
+        primary.ignores = type -> answersPings ? type == PUBLISH : type != CONNECT;
+
+        String reading = boat.reading();
+        boat.run(180);
+
+        assertThat(standby.readings).as("%s", boat.site.trace).contains(reading);
+    }
+
+    @Test
+    void eachFailedReturnDoublesTheWaitForTheNext() {
+        create(false);
+        boat.start("");
+        primary.ignores = type -> type == PUBLISH;
+
+        List<String> readings = new ArrayList<>();
+        for (int minute = 0; minute < 120; minute++) {
+            readings.add(boat.reading());
+            boat.run(60);
+        }
+        primary.ignores = type -> false;
+        boat.run(3_700);
+
+        assertThat(Stream.concat(standby.readings.stream(), primary.readings.stream()))
+                .containsAll(readings);
+        assertThat(primary.connects).filteredOn(id -> id.endsWith("-probe")).hasSizeBetween(5, 9);
+        assertThatBothDirectionsUse(primary);
+    }
+
+    @Test
+    void aLargeMessageThatTimesOutIsNoFailure() {
+        create(false);
+        boat.start("");
+        primary.ignores = type -> type == PUBLISH;
+
+        boat.site.local.publish("engine/image", "x".repeat(100_000));
+        boat.run(900);
+
+        assertThat(standby.connects).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aServerThatSaysUseAnotherServerIsLeftAtOnce(boolean inConnack) {
+        create(false);
+        boat.start("");
+        primary.connack = inConnack ? Verdict.reject(0x9c) : Verdict.ACCEPT;
+
+        ModelConnection subscriber =
+                primary.broker.model.sessions.get(primary.subscribers().get(0)).connection;
+        subscriber.disconnect(inConnack ? 0 : 0x9c, "maintenance");
+        boat.run(4);
+
+        assertThatBothDirectionsUse(standby);
+    }
+
+    @Test
+    void aStandbyThatRefusesTheLoginIsNamed() {
+        create(false);
+        boat.start("");
+        standby.connack = Verdict.reject(0x87);
+
+        failOver();
+
+        assertThat(boat.site.bridge("up").sourceReport().warnings())
+                .filteredOn(warning -> warning.kind().equals("server_failed"))
+                .singleElement()
+                .extracting(Warning::message)
+                .asString()
+                .containsPattern("1884 \\(connection failed.* or 127.0.0.1:1885 \\(.*not authorized");
+        assertThat(boat.site.trace.toString()).containsPattern("cannot use the server 127.0.0.1:1885 .*not authorized");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', false",
+        "'remotes.cloud { username = boat, profile = azure-event-grid }', false",
+        "'remotes.cloud.username = boat, bridges.up.enable = false', true"
+    })
+    void aCheckLeavesASessionOnlyIfACleanStartCouldDiscardThatOfABridge(String settings, boolean leavesSession) {
+        startAndFailOver(false, settings);
+
+        assertThat(standby.broker.clientIds().stream().anyMatch(id -> id.endsWith("-probe")))
+                .isEqualTo(leavesSession);
     }
 }

@@ -1,13 +1,18 @@
 package dev.mqttdq.simulation;
 
 import dev.mqttdq.simulation.ModelBroker.Publication;
-import io.netty.handler.codec.mqtt.MqttTopicSubscription;
+import io.netty.handler.codec.mqtt.MqttMessageType;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** A site with a bridge in each direction, whose remote has a primary and a standby server behind one link. */
 final class StandbySite implements AutoCloseable {
@@ -15,9 +20,6 @@ final class StandbySite implements AutoCloseable {
     final ScriptedSite site;
     final Server primary;
     final Server standby;
-
-    /** Whether the site has subscribed at the standby, and has not begun to return to the primary since. */
-    boolean receivesFromStandby;
 
     private Link.State linkState = Link.State.UP;
     private String settings = "";
@@ -32,7 +34,14 @@ final class StandbySite implements AutoCloseable {
         /** The payloads that the site has published here. */
         final List<String> readings = new ArrayList<>();
 
+        /** The client ID of each CONNECT. */
+        final List<String> connects = new ArrayList<>();
+
         boolean hasSubscriber = true;
+        Verdict connack = Verdict.ACCEPT;
+
+        /** Selects the packets of the site that this server ignores, by their type. */
+        Predicate<MqttMessageType> ignores = type -> false;
 
         private final Set<Link.Connection> transports = new HashSet<>();
         private Link.State state = Link.State.UP;
@@ -45,7 +54,20 @@ final class StandbySite implements AutoCloseable {
 
         private Link.Endpoint accept(Link.Connection transport) {
             transports.add(transport);
-            return broker.accept(transport);
+            Link.Endpoint model = broker.accept(transport);
+            return new Link.Endpoint() {
+                @Override
+                public void receive(byte[] bytes) {
+                    if (!ignores.test(MqttMessageType.valueOf((bytes[0] & 0xff) >> 4))) {
+                        model.receive(bytes);
+                    }
+                }
+
+                @Override
+                public void closedByPeer(boolean reset) {
+                    model.closedByPeer(reset);
+                }
+            };
         }
 
         @Override
@@ -60,19 +82,12 @@ final class StandbySite implements AutoCloseable {
         }
 
         @Override
-        public Verdict onSubscribe(ModelConnection connection, MqttTopicSubscription request) {
-            if (transports.contains(connection.transport)) {
-                receivesFromStandby = this == standby;
-            }
-            return Verdict.ACCEPT;
-        }
-
-        @Override
         public Verdict onConnect(ModelConnection connection) {
-            if (this == primary && transports.contains(connection.transport)) {
-                receivesFromStandby = false;
+            if (!transports.contains(connection.transport)) {
+                return Verdict.ACCEPT;
             }
-            return Verdict.ACCEPT;
+            connects.add(connection.clientId);
+            return connack;
         }
 
         /** A server that is down keeps its sessions, as a broker with persistence does. */
@@ -88,6 +103,27 @@ final class StandbySite implements AutoCloseable {
 
         boolean isUp() {
             return state == Link.State.UP;
+        }
+
+        /** Publishes commands here, all of which a session must have subscribed to. */
+        List<String> commands(int count) {
+            return Stream.generate(() -> Objects.requireNonNull(command(), "no session has subscribed"))
+                    .limit(count)
+                    .toList();
+        }
+
+        /** How often the site has connected with the client ID of its inbound bridge. */
+        int sessionConnects() {
+            return (int) connects.stream()
+                    .filter(id -> id.matches("boat|.*cloud\\.down"))
+                    .count();
+        }
+
+        /** The persistent sessions in which the site has subscribed to anything. */
+        List<String> subscribers() {
+            return broker.clientIds().stream()
+                    .filter(id -> !broker.filtersOf(id).isEmpty())
+                    .toList();
         }
 
         /** Publishes a command here. Returns its payload, or null if no session has subscribed to it. */
@@ -125,8 +161,28 @@ final class StandbySite implements AutoCloseable {
         site.begin(settings);
     }
 
+    /** Kills the service, and starts it again. */
+    void kill() throws IOException {
+        site.trace.fault("kill");
+        standby.link.setState(Link.State.REFUSING);
+        site.crash();
+        primary.apply();
+        standby.apply();
+        site.begin(settings);
+    }
+
+    /** Changes the settings while the service is stopped. */
+    void editWhileStopped(String further) {
+        restart(() -> settings += "\n" + further);
+    }
+
     void edit(String further) {
-        site.reload(settings + "\n" + further);
+        edit(text -> text + "\n" + further);
+    }
+
+    void edit(UnaryOperator<String> change) {
+        settings = change.apply(settings);
+        site.reload(settings);
     }
 
     void setLink(Link.State next) {

@@ -60,6 +60,23 @@ public final class BrokerProcess implements TestBroker {
                 """);
     }
 
+    /** A node of a NATS cluster, whose nodes reach each other at these ports. */
+    public static TestBroker natsNode(Path directory, int index, List<Integer> routePorts) {
+        List<String> routes = routePorts.stream()
+                .map(port -> "\"nats://127.0.0.1:" + port + "\"")
+                .toList();
+        return new BrokerProcess(directory, "nats-server", """
+                cat > nats.conf <<END
+                server_name: node%d
+                listen: "127.0.0.1:$2"
+                jetstream { store_dir: "$PWD/store" }
+                mqtt { listen: "127.0.0.1:$1" }
+                cluster { name: test, listen: "127.0.0.1:%d", routes: %s }
+                END
+                exec "$0" -c nats.conf
+                """.formatted(index, routePorts.get(index), routes));
+    }
+
     public static TestBroker rabbitMq(Path directory) {
         return rabbitMq(directory, "");
     }

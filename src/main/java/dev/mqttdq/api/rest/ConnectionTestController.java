@@ -133,7 +133,7 @@ class ConnectionTestController {
                         ? session.with(session.options().with(ConnectionOptions.Feature.VERSION_FALLBACK, true))
                         : session;
         byte[] payload = "mqtt-dq test message".getBytes(StandardCharsets.UTF_8);
-        return runLimited(() -> ConnectionTester.run(network, tested, topic, payload, nanoTime));
+        return runLimited(() -> ConnectionTester.runAtEachServer(network, tested, topic, payload, nanoTime));
     }
 
     /**

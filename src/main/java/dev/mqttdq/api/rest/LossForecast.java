@@ -123,7 +123,6 @@ final class LossForecast implements ConfigurationListener {
                         ofExclusions(present, next, candidate),
                         ofTopics(present, next),
                         ofDestination(present, next),
-                        ofSource(present, next),
                         ofDeadLetters(
                                 "Bridge " + name,
                                 "queue.dead_letter_bytes",
@@ -345,23 +344,6 @@ final class LossForecast implements ConfigurationListener {
                 .addIf(!before.username().equals(after.username()), "username", DropEstimate::messages)
                 .describe()
                 .map(finding -> finding + "; they are sent to " + destination);
-    }
-
-    /** Warns about the session at the present source. Its messages cannot be counted: only that broker knows them. */
-    private static Optional<String> ofSource(BridgeSettings present, BridgeSettings next) {
-        BrokerSettings before = present.source();
-        BrokerSettings after = next.source();
-        boolean hasSession = !before.isListener() && !before.sessionExpiry().isZero();
-        if (!hasSession || before.server().equals(after.server())) {
-            return Optional.empty();
-        }
-        String finding =
-                "Bridge %s: this change abandons its session at %s (%s); messages that still wait there are not forwarded";
-        return Optional.of(
-                before.name().equals(after.name())
-                        ? finding.formatted(present.name(), before.displayName(), "server")
-                                + ", unless the new address leads to the same broker"
-                        : finding.formatted(present.name(), before.displayName(), "source"));
     }
 
     /**

@@ -1,32 +1,37 @@
 package dev.mqttdq.bridge.retained;
 
 import dev.mqttdq.bridge.retained.RestoreSchedule.Progress;
+import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BridgeSettings.RetainRule;
+import dev.mqttdq.config.validation.TemplateRules;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
 import dev.mqttdq.ingress.IngressAdapter;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
-import dev.mqttdq.ingress.session.RetainedReplay;
+import dev.mqttdq.ingress.session.retained.RetainedReplay;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.TopicFilter;
+import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.StoredMessage;
+import dev.mqttdq.store.catalog.Catalog;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards the source's retained messages again ({@code restore_retained}) as the {@link RestoreSchedule} decides, and
  * keeps these <i>copies</i> from overriding newer messages. An <i>opposite</i> bridge carries the same topics in the
  * other direction. A bridge without the setting takes part if an opposite bridge has it, because that bridge must first
- * learn what has changed at its remote.
+ * learn what has changed at its remote. A bridge that leaves the setting unwritten restores only when its destination
+ * switches to another server.
  *
  * <p>{@link #check} belongs to the ingress loop. The other methods run on connection and partition threads.
  */
@@ -46,6 +51,11 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     private final LongSupplier exhaustedByCloses;
     private final RunningSources sources;
     private final RestoreSchedule schedule;
+    private final Network network;
+    private final Catalog catalog;
+
+    /** Null until it is needed, because most bridges never read its document. */
+    private @Nullable DestinationServer destination;
 
     /** Distinguishes the copies of this run from those that an earlier one left in the queue. */
     private final String run;
@@ -68,6 +78,8 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     /** Edits after which the remote lacks the retained messages. */
     private final AtomicLong edits = new AtomicLong();
 
+    private long switches;
+    private volatile boolean followsSwitches;
     private volatile long checkedGaps;
     private volatile BridgeSettings settings;
     private volatile TwoWayBridges twoWay = TwoWayBridges.NONE;
@@ -77,6 +89,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
 
     private volatile Progress progress = Progress.UNKNOWN;
     private volatile long newSessions;
+    private @Nullable Configuration decidedFor;
     private long newSessionsAtRemote;
     private long lastEpoch = 1;
     private long lastReconnects;
@@ -92,8 +105,11 @@ public final class RetainedRestore implements RetainedReplay.Policy {
             LongSupplier failedConnects,
             LongSupplier exhaustedByCloses,
             RunningSources sources,
-            RandomGenerator random) {
-        run = Long.toHexString(random.nextLong());
+            Network network,
+            Catalog catalog) {
+        run = Long.toHexString(network.random().nextLong());
+        this.network = network;
+        this.catalog = catalog;
         this.settings = settings;
         this.ingress = ingress;
         this.queue = queue;
@@ -107,7 +123,21 @@ public final class RetainedRestore implements RetainedReplay.Policy {
 
     /** Whether a bridge with these settings can ever take part. */
     public static boolean appliesTo(BridgeSettings settings) {
-        return settings.restoreRetained() || settings.site() != null;
+        return settings.restoreRetained()
+                || settings.site() != null
+                || settings.remote().servers().size() > 1;
+    }
+
+    /** Whether a bridge that does not write {@code restore_retained} restores after a switch of its destination. */
+    private static boolean restoresAfterSwitch(BridgeSettings bridge, Configuration configuration) {
+        boolean isUnwritten = configuration.implied().contains("bridges." + bridge.name() + ".restore_retained");
+        boolean canRestore = !configuration.cluster().enabled()
+                && !bridge.unbatch()
+                && bridge.deadline().isZero();
+        boolean retains = bridge.remoteRetain() != RetainRule.FALSE && !TemplateRules.mergesTopics(bridge);
+        // A copy would get a new arrival time, and with site it could overwrite a newer value from the other side.
+        boolean isHarmless = bridge.arrivalField() == null && bridge.site() == null;
+        return isUnwritten && bridge.remote().servers().size() > 1 && canRestore && retains && isHarmless;
     }
 
     public void reconfigure(BridgeSettings next) {
@@ -131,7 +161,26 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     }
 
     private boolean isActive() {
-        return settings.restoreRetained() || !twoWay.names().isEmpty();
+        return followsSwitches || settings.restoreRetained() || !twoWay.names().isEmpty();
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Comparing whole configurations each second would be too slow.
+    private void watchDestination(List<ConnectorSnapshot> connectors) {
+        Configuration configuration = sources.configuration();
+        if (configuration != decidedFor) {
+            decidedFor = configuration;
+            BridgeSettings configured = configuration.bridges().get(settings.name());
+            followsSwitches = configured != null && restoresAfterSwitch(configured, configuration);
+        }
+        if (!followsSwitches || !connectors.stream().allMatch(ConnectorSnapshot::connected)) {
+            return;
+        }
+        if (destination == null) {
+            destination = new DestinationServer(settings.name(), catalog);
+        }
+        if (destination.hasSwitchedTo(network.currentServer(settings.remote()), settings.remote())) {
+            switches++;
+        }
     }
 
     /**
@@ -141,6 +190,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
      */
     public void check(List<ConnectorSnapshot> connectors, long reconnects) {
         findOpposite();
+        watchDestination(connectors);
         IngressState source = ingress.state();
         long suspected = suspectedGaps.get();
         RestoreSchedule.Totals totals = totals(source, connectors, reconnects, suspected);
@@ -179,9 +229,9 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         return new RestoreSchedule.Totals(
                 subscribed,
                 connectors.stream().allMatch(ConnectorSnapshot::connected),
-                epoch == 0 ? 0 : epoch + suspected,
+                epoch == 0 || followsSwitches ? 0 : epoch + suspected,
                 reconnects,
-                settings.restoreRetained() ? edits.get() : 0,
+                settings.restoreRetained() ? edits.get() : switches,
                 failedConnects.getAsLong(),
                 countPoisonMessages(connectors),
                 ingress.arrivals(),
@@ -222,6 +272,9 @@ public final class RetainedRestore implements RetainedReplay.Policy {
             // Store such a copy like a resent message, which is never dropped as outdated.
             ingress.requestRetained(
                     new RetainedReplay.Request(key(), afterGap ? Origin.Resent.KEY : key(), includeOwn));
+            if (destination != null) {
+                destination.restored(settings.remote());
+            }
         }
     }
 
@@ -236,6 +289,11 @@ public final class RetainedRestore implements RetainedReplay.Policy {
     @Override
     public boolean restores(TopicFilter filter) {
         return settings.restoreRetained() || twoWay.filters().contains(filter);
+    }
+
+    @Override
+    public boolean replays(TopicFilter filter) {
+        return followsSwitches || restores(filter);
     }
 
     @Override

@@ -56,14 +56,21 @@ public final class Migration {
             "local-sessions.properties.shared",
             "local-sessions.properties.protocols",
             "local-sessions.properties.servers",
+            "local-sessions.properties.undrained",
+            "local-sessions.properties.clusters",
+            "local-sessions.properties.sources",
             "local-sessions.properties.exclusive",
             "server-versions.properties",
+            "destination-servers.properties",
             "queue-sessions.properties",
             "queue-sessions.properties.drops",
             "queue-sessions.properties.node-drops",
             "queue-sessions.properties.owners",
             "queue-sessions.properties.protocols",
             "queue-sessions.properties.servers",
+            "queue-sessions.properties.undrained",
+            "queue-sessions.properties.clusters",
+            "queue-sessions.properties.sources",
             "audit.log");
     private static final List<String> DOCUMENT_GROUPS =
             List.of("fleet", "bridge.filters", RemoteHistory.GROUP, PositionStore.GROUP, "history", "queue-history");

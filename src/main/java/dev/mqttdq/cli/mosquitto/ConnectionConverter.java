@@ -338,13 +338,15 @@ final class ConnectionConverter {
 
     /**
      * Splits an {@code address} line into servers. A comma counts as a separator too, because no host name contains
-     * one.
+     * one. The option's name after a comma is no server: mosquitto ignores what follows a port.
      */
     private static List<String> addresses(Directive address) {
         List<String> servers = address.words().stream()
-                .flatMap(word -> Stream.of(word.split(",")))
+                .flatMap(word ->
+                        Stream.of(word.replaceAll(",address(es)?(?=,|$)", "").split(",")))
                 .filter(word -> !word.isEmpty())
                 .map(ConnectionConverter::server)
+                .distinct()
                 .toList();
         if (servers.isEmpty()) {
             throw address.invalid("missing value");

@@ -8,11 +8,13 @@ import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.MessageQueueSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.config.value.VariableReference;
 import dev.mqttdq.message.TopicFilter;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -69,11 +71,15 @@ public final class LikelyMistakes {
         if (!configuration.implied().contains(key)) {
             return;
         }
+        Optional<Integer> tlsPort = broker.servers().stream()
+                .map(ServerAddress::port)
+                .filter(TLS_PORTS::contains)
+                .findFirst();
         String sign = null;
         if (broker.ssl().hasDetails() || !configuration.implied().contains(broker.key() + ".ssl.verify")) {
             sign = "other ssl settings";
-        } else if (TLS_PORTS.contains(broker.broker().port())) {
-            sign = "port " + broker.broker().port();
+        } else if (tlsPort.isPresent()) {
+            sign = "port " + tlsPort.get();
         } else if (!broker.isLocal() && broker.sendsPasswordOverNetwork()) {
             sign = "a password";
         }

@@ -107,6 +107,7 @@ final class DerivedDefaults {
                             "keepalive",
                             bridge -> Long.toString(bridge.remote().keepalive().toSeconds())),
                     always("connectOnDemand", DerivedDefaults::connectOnDemand),
+                    onlyIfWritten("restoreRetained"),
                     always("poolSize", DerivedDefaults::poolSize),
                     always("bufferPoolSize", bridge -> singleForCommands(bridge, "pool_size"))),
             BrokerSettings.class,

@@ -196,7 +196,10 @@ public record SettingType(
         }
         if (type == int.class) {
             SettingType number = number(constraints, "", Math::toIntExact);
-            return constraints.isAnnotationPresent(Auto.class) ? number.orAuto(0) : number;
+            // The value for auto is one that the setting does not allow otherwise.
+            Min min = constraints.getAnnotation(Min.class);
+            int auto = min != null && min.value() == 0 ? -1 : 0;
+            return constraints.isAnnotationPresent(Auto.class) ? number.orAuto(auto) : number;
         }
         if (type == double.class) {
             return constraints.isAnnotationPresent(Auto.class) ? rate().orAuto(-1.0) : rate();
@@ -217,7 +220,7 @@ public record SettingType(
                     Stream.of(Qos.values()).map(QosRule::new)));
         }
         if (type instanceof ParameterizedType several && several.getRawType() == List.class) {
-            return listOf(several.getActualTypeArguments()[0], constraints);
+            return listOf(several.getActualTypeArguments()[0], constraints, key);
         }
         if (type instanceof Class<?> words && words.isEnum()) {
             return choice(Stream.of(words.getEnumConstants()));
@@ -244,7 +247,14 @@ public record SettingType(
     }
 
     /** Null if the elements are not single values. */
-    private static @Nullable SettingType listOf(Type element, AnnotatedElement constraints) {
+    private static @Nullable SettingType listOf(Type element, AnnotatedElement constraints, String key) {
+        if (element == ServerAddress.class && key.endsWith(Spellings.FALLBACK_SERVERS)) {
+            return list(
+                    "must be a list of servers",
+                    true,
+                    SettingType::fallbackServer,
+                    server -> ((ServerAddress) server).written());
+        }
         if (element == ServerAddress.class) {
             return list(
                     "must be a list of host:port", true, SettingType::peer, peer -> ((ServerAddress) peer).written());
@@ -529,6 +539,14 @@ public record SettingType(
     private static Object formatFilters(TopicFilters filters) {
         List<String> all = filters.all().stream().map(TopicFilter::value).toList();
         return all.size() == 1 ? all.get(0) : all;
+    }
+
+    private static Object fallbackServer(String text) {
+        if (Spellings.isSwitchWord(text)) {
+            return refuse("must be an address");
+        }
+        ServerAddress server = ServerAddress.parse(Spellings.addressOf(text));
+        return server.isKnown() ? server : refuse("must be an address; a variable can stand only for the whole list");
     }
 
     private static Object peer(String text) {

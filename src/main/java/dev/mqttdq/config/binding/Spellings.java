@@ -1,5 +1,6 @@
 package dev.mqttdq.config.binding;
 
+import dev.mqttdq.config.settings.AccessSettings;
 import dev.mqttdq.config.value.VariableReference;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -19,8 +20,16 @@ public final class Spellings {
     private static final Map<String, String> SYNONYMS = Map.of(
             "on", "true", "yes", "true", "off", "false", "no", "false", "5", "v5", "5.0", "v5", "4", "v4", "3.1.1",
             "v4", "3.1", "v3");
+    private static final Pattern SWITCH_WORD =
+            Pattern.compile("(?i)on|yes|true|enabled?|off|no|false|disabled?|none|null|nil|unset");
     private static final List<String> SCHEMES = List.of("mqtt", "mqtts", "tcp", "ssl", "tls", "ws", "wss");
     private static final Pattern URL = Pattern.compile("(?i)(" + String.join("|", SCHEMES) + ")://([^/@]+)(/.*)?");
+
+    /** The defaults of the settings that a URL can imply. */
+    private static final Map<String, String> URL_DEFAULTS =
+            Map.of("ssl.enable", "false", "transport", "tcp", "path", AccessSettings.DEFAULT_PATH);
+
+    static final String FALLBACK_SERVERS = "fallback_servers";
 
     /** What a broker's {@code server} must be, as a phrase that follows the key. */
     public static final String SERVER_FORMS =
@@ -32,6 +41,11 @@ public final class Spellings {
     static String word(Object raw, Collection<String> choices) {
         String text = raw.toString().toLowerCase(Locale.ROOT);
         return choices.contains(text) ? text : SYNONYMS.getOrDefault(text, text);
+    }
+
+    /** Whether the text reads as on or off, and so is hardly meant as a name. */
+    public static boolean isSwitchWord(String text) {
+        return SWITCH_WORD.matcher(text).matches();
     }
 
     /** The host and port of a URL; any other text is returned unchanged. */
@@ -51,12 +65,68 @@ public final class Spellings {
             Function<String, @Nullable String> environment,
             ValidationReport findings) {
         String written = String.valueOf(tree.get(prefix + "server"));
-        Matcher url =
-                URL.matcher(VariableReference.nameIn(written).map(environment).orElse(written));
-        if (!url.matches()) {
-            return;
+        String server = VariableReference.nameIn(written).map(environment).orElse(written);
+        Matcher url = URL.matcher(server);
+        if (url.matches()) {
+            tree.put(prefix + "server", addressOf(written));
+            impliedBy(url, SettingsTree.dotted(path, prefix + "server"), findings)
+                    .forEach((key, value) -> {
+                        Object explicit = tree.putIfAbsent(prefix + key, value);
+                        if (explicit != null && !word(explicit, List.of()).equalsIgnoreCase(value)) {
+                            findings.refuse(
+                                    SettingsTree.dotted(path, prefix + key),
+                                    "contradicts the " + schemeOf(url) + ":// URL in server; remove one of them");
+                        }
+                    });
         }
-        String scheme = url.group(1).toLowerCase(Locale.ROOT);
+        // A variable that is not set here may hold a URL where the service runs.
+        if (VariableReference.nameIn(server).isEmpty()) {
+            checkFallbackUrls(tree, prefix, path, environment, findings);
+        }
+    }
+
+    /** Refuses the URL of a fallback server that implies other settings than the broker has. */
+    private static void checkFallbackUrls(
+            Map<String, Object> tree,
+            String prefix,
+            String path,
+            Function<String, @Nullable String> environment,
+            ValidationReport findings) {
+        Object written = tree.getOrDefault(prefix + FALLBACK_SERVERS, "");
+        String text = written.toString();
+        List<?> servers = written instanceof List<?> list
+                ? list
+                : List.of(VariableReference.nameIn(text)
+                        .map(environment)
+                        .orElse(text)
+                        .split(","));
+        String key = SettingsTree.dotted(path, prefix + FALLBACK_SERVERS);
+        for (Object server : servers) {
+            Matcher url = URL.matcher(server.toString().strip());
+            if (!url.matches()) {
+                continue;
+            }
+            impliedBy(url, key, findings).forEach((setting, value) -> {
+                String actual = String.valueOf(tree.getOrDefault(prefix + setting, URL_DEFAULTS.get(setting)));
+                String resolved =
+                        VariableReference.nameIn(actual).map(environment).orElse(actual);
+                if (!word(resolved, List.of()).equalsIgnoreCase(value)) {
+                    findings.refuse(
+                            key,
+                            "has a " + schemeOf(url) + ":// URL that needs another " + setting
+                                    + " than server; all servers of a broker share that setting");
+                }
+            });
+        }
+    }
+
+    private static String schemeOf(Matcher url) {
+        return url.group(1).toLowerCase(Locale.ROOT);
+    }
+
+    /** The settings that a URL stands for, besides its address. */
+    private static Map<String, String> impliedBy(Matcher url, String key, ValidationReport findings) {
+        String scheme = schemeOf(url);
         Map<String, String> implied = new TreeMap<>(Map.of(
                 "ssl.enable",
                 Boolean.toString(scheme.matches("mqtts|ssl|tls|wss")),
@@ -65,17 +135,9 @@ public final class Spellings {
         if (url.group(3) != null && scheme.startsWith("ws")) {
             implied.put("path", url.group(3));
         } else if (url.group(3) != null && !url.group(3).equals("/")) {
-            findings.refuse(SettingsTree.dotted(path, prefix + "server"), "can have a path only with ws:// or wss://");
+            findings.refuse(key, "can have a path only with ws:// or wss://");
         }
-        tree.put(prefix + "server", addressOf(written));
-        implied.forEach((key, value) -> {
-            Object explicit = tree.putIfAbsent(prefix + key, value);
-            if (explicit != null && !word(explicit, List.of()).equalsIgnoreCase(value)) {
-                findings.refuse(
-                        SettingsTree.dotted(path, prefix + key),
-                        "contradicts the " + scheme + ":// URL in server; remove one of them");
-            }
-        });
+        return implied;
     }
 
     /** The path of a WebSocket URL; null for any other value of {@code server}. */

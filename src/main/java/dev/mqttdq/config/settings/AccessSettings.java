@@ -28,10 +28,12 @@ public record AccessSettings(
         @Nullable Path authDataFile,
         @Quiet @DefaultValue("tcp") Transport transport,
 
-        @Quiet @DefaultValue("/mqtt") @Pattern(regexp = PATH, message = "must be a URL path starting with '/'")
+        @Quiet @DefaultValue(DEFAULT_PATH) @Pattern(regexp = PATH, message = "must be a URL path starting with '/'")
         String path,
 
         @Nullable ProxyAddress proxy) {
+
+    public static final String DEFAULT_PATH = "/mqtt";
 
     private static final String PATH = "/(?:[A-Za-z0-9._~:@!$&'()*+,;=/?-]|%[0-9A-Fa-f]{2})*";
 

@@ -66,7 +66,7 @@ import org.springframework.boot.context.properties.bind.Name;
  *     are not duplicated.
  * @param restoreRetained Whether to forward the source's retained messages again after each connect to the remote or
  *     the source. A copy is dropped if a newer message is known. Replaces the source's {@code retain_handling} for this
- *     bridge.
+ *     bridge. Unset: only when the remote switches between its servers.
  * @param remoteQos QoS for publishing. {@code ${qos}} keeps the message's QoS; {@code at_most_1} downgrades QoS 2 to
  *     QoS 1.
  * @param remoteRetain Retain flag for publishing; {@code ${retain}} keeps the message's flag.

@@ -54,7 +54,7 @@ import org.springframework.boot.context.properties.bind.Name;
  *     dropped and counted ({@code too_large}). {@code auto} is the highest value allowed: 1/24 of the heap.
  * @param subscribeQos Maximum QoS of the subscription.
  * @param retainHandling When existing retained messages are received: 0 on every subscribe, 1 on a new subscription, 2
- *     never.
+ *     never. {@code auto}: a bridge receives those of a remote in each new session, and otherwise none.
  * @param watchDrops Whether to subscribe to the drop counter of mosquitto or EMQX under {@code $SYS}, and warn when it
  *     grows. Not used with a cloud provider's profile.
  * @param unsubscribeDelay How long an old filter or session stays subscribed after an edit, so that its backlog
@@ -93,7 +93,7 @@ public record BrokerSettings(
 
         @Quiet @DefaultValue("auto") long maxPacketSize,
         @Quiet @DefaultValue("2") Qos subscribeQos,
-        @Quiet @DefaultValue("2") @Min(0) @Max(2) int retainHandling,
+        @Quiet @Auto @DefaultValue("auto") @Min(0) @Max(2) int retainHandling,
         @Quiet @DefaultValue("false") boolean watchDrops,
         @Quiet @Auto @DefaultValue("auto") @Min(0) Duration unsubscribeDelay,
 
@@ -111,8 +111,12 @@ public record BrokerSettings(
     /** The client ID prefix that does not depend on the site. */
     public static final String COMMON_PREFIX = "mqtt-dq-";
 
+    /** The value of {@link #retainHandling} for {@code auto}. */
+    public static final int AUTO_RETAIN_HANDLING = -1;
+
     public BrokerSettings {
         broker = broker.withPort(ssl, access);
+        link = link.withPorts(ssl, access);
         connections = link.clientid() == null ? connections : 1;
         Profile profile = chosenProfile == Profile.NONE ? null : chosenProfile;
         if (profile != null) {
@@ -248,10 +252,12 @@ public record BrokerSettings(
     /**
      * How the network path to a broker is used.
      *
-     * @param fallbackServers Standby {@code host:port} addresses, in order of preference, with the same credentials and
-     *     TLS settings. All publishing and subscribing moves to one if {@code server} fails while the link works.
+     * @param fallbackServers Up to 16 standby servers, in order of preference, each written like {@code server}. They
+     *     get the same credentials and TLS settings. All publishing and subscribing moves to one if {@code server} fails
+     *     while the link works.
      * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and
-     *     return to it when it accepts a connection. 0: stay until the fallback server fails.
+     *     return to it when it responds. A failed {@code server} also gets this long to restart, up to 30 s, before the
+     *     switch. 0: switch at once, and stay until the fallback server fails.
      * @param maxReconnectDelay Maximum reconnect back-off in seconds. Unset: 60, or 10 for subscriptions at the local
      *     broker, which also retry a refused TCP connection every 100 to 250 ms.
      * @param maxConnectsPerMinute Limit on the connects of each client ID in any 60 seconds, for brokers that ban
@@ -278,6 +284,16 @@ public record BrokerSettings(
             @Quiet @DefaultValue("true") boolean topicAliases,
             @Quiet @DefaultValue("true") boolean requireSiteTags) {
 
+        private LinkSettings withPorts(SslSettings ssl, AccessSettings access) {
+            if (fallbackServers == null || fallbackServers.stream().allMatch(server -> server.port() != 0)) {
+                return this;
+            }
+            List<ServerAddress> complete = fallbackServers.stream()
+                    .map(server -> server.withPort(ssl, access))
+                    .toList();
+            return Records.copy(LinkSettings.class, this, Map.of("fallbackServers", complete));
+        }
+
         public boolean returnsToPrimary() {
             return !primaryRetry.isZero();
         }
@@ -298,6 +314,13 @@ public record BrokerSettings(
             return List.of(broker);
         }
         return Stream.concat(Stream.of(broker), link.fallbackServers().stream()).toList();
+    }
+
+    /** The one of its {@link #servers} that has this address, if any. */
+    public Optional<ServerAddress> findServer(@Nullable String written) {
+        return servers().stream()
+                .filter(server -> server.written().equals(written))
+                .findFirst();
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.mqttdq.config.settings.MessageQueuesSettings;
 import dev.mqttdq.config.settings.MessageQueuesSettings.AutoCreate;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.settings.NotifySettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.StorageSettings;
 import dev.mqttdq.config.value.MemoryBudget;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The rules that concern more than one setting. */
 public final class ConfigurationRules {
+
+    /** A failover tries the servers one after the other, each for up to the connect timeout. */
+    private static final int MAX_FALLBACK_SERVERS = 16;
 
     private final Configuration configuration;
     private final ValidationReport findings;
@@ -431,8 +435,10 @@ public final class ConfigurationRules {
     private void check(BrokerSettings broker) {
         String path = broker.key();
         ProfileRules.check(broker, findings);
+        ProfileRules.checkFallbackServers(configuration, broker, findings);
         TokenRules.check(broker, findings);
         checkExactClientId(broker);
+        checkFallbackServers(broker);
         SslSettings ssl = broker.ssl();
         checkIdentity(path, ssl.certfile(), ssl.keyfile(), ssl.bundle(), findings);
         AccessSettings access = broker.access();
@@ -451,6 +457,20 @@ public final class ConfigurationRules {
                     + " read it");
         } else if (ssl.enable() && ssl.verify() == SslSettings.Verify.VERIFY_NONE) {
             findings.warn(path + ".ssl.verify is verify_none: the broker's certificate is not verified");
+        }
+    }
+
+    private void checkFallbackServers(BrokerSettings broker) {
+        String key = broker.key() + ".fallback_servers";
+        List<ServerAddress> servers = broker.servers();
+        if (servers.size() - 1 > MAX_FALLBACK_SERVERS) {
+            findings.mistake(key, "must have at most " + MAX_FALLBACK_SERVERS + " servers");
+            return;
+        }
+        for (int i = 1; i < servers.size(); i++) {
+            if (servers.subList(0, i).stream().anyMatch(servers.get(i)::isSamePlaceAs)) {
+                findings.mistake(key, "must not repeat a server, but its entry " + i + " does");
+            }
         }
     }
 

@@ -93,11 +93,12 @@ public final class LoopFinder {
                 && Objects.equals(bridge.site(), next.site());
     }
 
+    /** Whether the two are the same broker, or can be during a failover. */
     public static boolean areOne(BrokerSettings broker, BrokerSettings other) {
-        ServerAddress address = broker.address();
-        ServerAddress otherAddress = other.address();
         return broker.key().equals(other.key())
-                || address != null && otherAddress != null && address.isSamePlaceAs(otherAddress);
+                || broker.servers().stream()
+                        .filter(ServerAddress::isKnown)
+                        .anyMatch(server -> other.servers().stream().anyMatch(server::isSamePlaceAs));
     }
 
     private void found(List<Step> round) {

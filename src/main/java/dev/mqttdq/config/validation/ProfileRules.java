@@ -1,5 +1,6 @@
 package dev.mqttdq.config.validation;
 
+import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.binding.SettingType;
 import dev.mqttdq.config.binding.ValidationReport;
 import dev.mqttdq.config.settings.BridgeSettings;
@@ -10,6 +11,7 @@ import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.message.TopicFilter;
+import java.util.Optional;
 
 /** Reports the settings that a cloud provider's profile does not support. */
 final class ProfileRules {
@@ -30,6 +32,22 @@ final class ProfileRules {
         } else if (profile.requiresTls(broker.broker().host()) && !broker.ssl().enable()) {
             findings.warn(path + ".ssl.enable is false: " + profile + " requires TLS");
         }
+    }
+
+    /** Requires a written profile if a fallback server's host suggests another one, because all servers share it. */
+    static void checkFallbackServers(Configuration configuration, BrokerSettings broker, ValidationReport findings) {
+        String key = broker.key() + ".profile";
+        if (!configuration.implied().contains(key) || broker.address() == null) {
+            return;
+        }
+        broker.servers().stream()
+                .flatMap(server -> Profile.of(server.host()).stream())
+                .filter(known -> !Profile.of(broker.broker().host()).equals(Optional.of(known)))
+                .findFirst()
+                .ifPresent(known -> findings.mistake(
+                        key,
+                        "is required, because a fallback server looks like " + known + " and server does not. Write "
+                                + known + " to apply its limits at all servers, or none"));
     }
 
     static void check(String path, BridgeSettings bridge, ValidationReport findings) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Compares a bridge's {@code remote_topic} with the topics that its filters match. */
-final class TemplateRules {
+public final class TemplateRules {
 
     private final Configuration configuration;
     private final BridgeSettings bridge;
@@ -47,10 +47,10 @@ final class TemplateRules {
     private void checkLevels() {
         List<TopicFilter> filters = bridge.filterTopic().all();
         List<TopicFilter> bounded = filters.stream()
-                .filter(filter -> !levelsOf(filter).contains("#"))
+                .filter(filter -> !levelsOf(bridge, filter).contains("#"))
                 .toList();
         int available = bounded.stream()
-                .mapToInt(filter -> levelsOf(filter).size())
+                .mapToInt(filter -> levelsOf(bridge, filter).size())
                 .max()
                 .orElse(0);
         String key = path + ".remote_topic";
@@ -64,7 +64,7 @@ final class TemplateRules {
             return;
         }
         for (TopicFilter filter : bounded) {
-            if (levelsOf(filter).size() < template.requiredLevel()) {
+            if (levelsOf(bridge, filter).size() < template.requiredLevel()) {
                 findings.warn(
                         "%s uses level %s%s, so every message on %s becomes a dead letter; give that filter a bridge of its own"
                                 .formatted(key, template.requiredLevel(), counted, shown(filter)));
@@ -72,20 +72,30 @@ final class TemplateRules {
         }
     }
 
+    /** Whether several of the bridge's topics can have the same remote topic. */
+    public static boolean mergesTopics(BridgeSettings bridge) {
+        return bridge.filterTopic().all().stream().anyMatch(filter -> mergesTopics(bridge, filter));
+    }
+
+    private static boolean mergesTopics(BridgeSettings bridge, TopicFilter filter) {
+        return dropsWildcard(bridge, filter) || sharesRemoteTopics(bridge, filter);
+    }
+
     private void warnOfMergedRetainedTopics() {
         if (!bridge.restoreRetained() || bridge.remoteRetain() == RetainRule.FALSE) {
             return;
         }
         bridge.filterTopic().all().stream()
-                .filter(filter -> dropsWildcard(filter) || sharesRemoteTopics(filter))
+                .filter(filter -> mergesTopics(bridge, filter))
                 .findFirst()
                 .ifPresent(filter -> findings.warn(
                         "%s.restore_retained can bring back old values: topics of %s share a remote topic with others, and are restored in any order; keep every level that distinguishes them in remote_topic and strip_prefix, or turn it off"
                                 .formatted(path, shown(filter))));
     }
 
-    private boolean dropsWildcard(TopicFilter filter) {
-        List<String> levels = levelsOf(filter);
+    private static boolean dropsWildcard(BridgeSettings bridge, TopicFilter filter) {
+        TopicTemplate template = bridge.remoteTopic();
+        List<String> levels = levelsOf(bridge, filter);
         List<String> beforeStripping = List.of(filter.delivered().value().split("/", -1));
         if (Collections.frequency(beforeStripping, "+") > Collections.frequency(levels, "+")) {
             return true;
@@ -98,7 +108,7 @@ final class TemplateRules {
     }
 
     /** Whether another filter has different topics with the same results, as {@code a/+} and {@code b/+} can. */
-    private boolean sharesRemoteTopics(TopicFilter filter) {
+    private static boolean sharesRemoteTopics(BridgeSettings bridge, TopicFilter filter) {
         String own = filter.delivered().value();
         return bridge.filterTopic().all().stream()
                 .map(other -> other.delivered().value())
@@ -106,7 +116,7 @@ final class TemplateRules {
                 .anyMatch(other -> !Collections.disjoint(bridge.remoteTopics(own), bridge.remoteTopics(other)));
     }
 
-    private List<String> levelsOf(TopicFilter filter) {
+    private static List<String> levelsOf(BridgeSettings bridge, TopicFilter filter) {
         return List.of(bridge.stripped(filter.delivered().value()).split("/", -1));
     }
 

@@ -1,9 +1,11 @@
 package dev.mqttdq.egress.retry;
 
+import dev.mqttdq.config.settings.ServerAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The topics for which a remote has reported a subscriber, stored as sorted 32-bit hashes in at most 256 KB. With a
@@ -18,6 +20,7 @@ public final class SubscribedTopics {
     private static final int NEW_TOPICS_NEEDED = 100;
 
     private int[] hashes;
+    private volatile @Nullable ServerAddress heardAt;
     private int size;
     private int newTopicsNeeded;
     private long changes;
@@ -122,5 +125,14 @@ public final class SubscribedTopics {
         CRC32C checksum = new CRC32C();
         checksum.update(topic.getBytes(StandardCharsets.UTF_8));
         return (int) checksum.getValue();
+    }
+
+    /** Whether this is the server at which a message of the bridge has last found a subscriber. */
+    public boolean wasHeardAt(ServerAddress server) {
+        return server.equals(heardAt);
+    }
+
+    public void setHeardAt(ServerAddress server) {
+        heardAt = server;
     }
 }

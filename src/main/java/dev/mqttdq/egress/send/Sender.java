@@ -391,6 +391,12 @@ public abstract class Sender<T extends Transmission> implements Workload {
         return false;
     }
 
+    @Override
+    public final boolean isSendingLargeMessage() {
+        Transmission oldest = oldestInflight();
+        return oldest != null && InterruptedTransfers.isLarge(oldest);
+    }
+
     /** Returns the failure if the acknowledgement of the oldest packet is overdue, or null. Call it periodically. */
     public @Nullable RemoteException checkAckTimeout(@Nullable PublishingConnection connection) {
         Transmission oldest = oldestInflight();

@@ -127,6 +127,9 @@ final class SubscriberWatch {
     /** Call it before each turn of sending. */
     void advance(long nowNanos) {
         period.advance(!unheard.isEmpty() || lostAfterWait, nowNanos);
+        if (isAtUnreadFallback()) {
+            period.restart();
+        }
         if (unheard.isEmpty()) {
             holdsKnownTopic = false;
             boolean expectsResponses = isStarting ? feeds.any(PartitionFeed::hasUnparked) : !inflight.isEmpty();
@@ -141,6 +144,15 @@ final class SubscriberWatch {
         } else {
             unheard.releaseAll();
         }
+    }
+
+    /**
+     * Whether nobody appears to read this fallback server. The automatic wait then has no time limit, because the
+     * subscribers of the primary server get the messages after the return.
+     */
+    private boolean isAtUnreadFallback() {
+        boolean isTemporary = !server.equals(remote.broker()) && remote.link().returnsToPrimary();
+        return automatic && isTemporary && !subscribed.wasHeardAt(server);
     }
 
     void sent(Delivery delivery) {
@@ -231,6 +243,7 @@ final class SubscriberWatch {
         String topic = delivery.publish().topic();
         if (!delivery.hadNoSubscribers()) {
             subscribed.add(topic);
+            subscribed.setHeardAt(server);
         } else if (!delivery.publish().retain() && server.equals(remote.broker())) {
             // This applies only at the primary server. A topic without a subscriber at a fallback server must still
             // wait at the primary.

@@ -1,5 +1,6 @@
 package dev.mqttdq.ingress.session;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 
@@ -29,10 +30,14 @@ enum BacklogDelivery {
      * MQTT 5 counts as {@link #WINDOWED}.
      */
     static BacklogDelivery of(LocalSubscription subscription, SessionStore store) {
-        boolean mayBeNats = store.usedLegacyProtocol(subscription.clientId())
-                && subscription.source().profile() == null
-                && !store.keepsBacklog(subscription.source().server());
-        return mayBeNats ? WINDOWED : CONTINUOUS;
+        if (store.keepsBacklog(subscription.source().server())) {
+            return CONTINUOUS;
+        }
+        return ofUnknown(subscription.source(), store.usedLegacyProtocol(subscription.clientId()));
+    }
+
+    static BacklogDelivery ofUnknown(BrokerSettings broker, boolean legacyProtocol) {
+        return legacyProtocol && broker.profile() == null ? WINDOWED : CONTINUOUS;
     }
 
     /** Whether the messages of one second suggest a backlog. */

@@ -80,6 +80,11 @@ public final class CatchUp {
     /** The configured {@code unsubscribe_delay}; null if the end of the backlog is estimated. */
     private @Nullable Duration fixedDelay;
 
+    /** Null unless the session is at a {@linkplain #drainsFormerServer former server}. */
+    private @Nullable BooleanSupplier mirrored;
+
+    private boolean legacyProtocol;
+
     /** The connection scope whose UNSUBSCRIBE is waiting, if any. */
     private @Nullable ConnectionScope waiting;
 
@@ -110,6 +115,17 @@ public final class CatchUp {
     }
 
     /**
+     * Declares that the session is at a server that is no longer in use. What is known about the server in use does not
+     * apply there, and the wait has no time limit, unless new messages arrive at both servers.
+     *
+     * @param mirrored whether the session in use receives about as much, so that waiting only adds duplicates
+     */
+    void drainsFormerServer(BooleanSupplier mirrored) {
+        this.mirrored = mirrored;
+        pause.windowArrived();
+    }
+
+    /**
      * Waits until the session can unsubscribe without loss. The broker may discard the backlog of a filter at that
      * moment (MQTT 5.0 section 3.10.4). Call it once for each {@link ConnectionScope}, when all new subscriptions are
      * in place.
@@ -120,7 +136,8 @@ public final class CatchUp {
         probing = false;
         lastArrivals = intake.arrivals();
         expectsShortBacklog = false;
-        keptUp = PaceWatch.keptUpRecently(subscription, context);
+        keptUp = mirrored == null && PaceWatch.keptUpRecently(subscription, context);
+        legacyProtocol = !round.isV5();
         // Wait half a second before the first sample. mosquitto, which keeps the backlog and so needs no wait,
         // identifies itself only a few round trips after the first SUBACK.
         long firstSampleNanos = loop.nanoTime() + SECOND.toNanos() / 2;
@@ -148,7 +165,8 @@ public final class CatchUp {
 
     private boolean hasNothingToLose(ConnectionScope round) {
         boolean keepsBacklog = fixedDelay == null
-                ? context.store().keepsBacklog(subscription.source().server())
+                ? mirrored == null
+                        && context.store().keepsBacklog(subscription.source().server())
                 : fixedDelay.isZero();
         return keepsBacklog || !round.connack().sessionPresent();
     }
@@ -324,6 +342,9 @@ public final class CatchUp {
     }
 
     private BacklogDelivery delivery() {
+        if (mirrored != null) {
+            return BacklogDelivery.ofUnknown(subscription.source(), legacyProtocol);
+        }
         return BacklogDelivery.of(subscription, context.store());
     }
 
@@ -403,7 +424,8 @@ public final class CatchUp {
         // could overflow the session, which would lose more than the few messages that were queued during the reload.
         boolean awaitsPause = mayBePaused && !(keptUp && mayOverflow && !oftenEmpty);
         boolean mayEnd = (keepsUp || mayOverflow) && !awaitsPause;
-        if (!mayEnd && readingSeconds < MAX_READING_SECONDS) {
+        boolean timedOut = readingSeconds >= MAX_READING_SECONDS && (mirrored == null || mirrored.getAsBoolean());
+        if (!mayEnd && !timedOut) {
             return false;
         }
         log.atLevel(keepsUp && mayEnd ? Level.INFO : Level.WARN)

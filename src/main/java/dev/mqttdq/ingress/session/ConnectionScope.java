@@ -6,6 +6,7 @@ import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -79,6 +80,17 @@ final class ConnectionScope {
                 task.run();
             }
         });
+    }
+
+    /** Unsubscribes, and runs one of the two handlers on the loop. */
+    void unsubscribe(List<String> filters, Runnable done, Consumer<RemoteException> refused) {
+        connection.unsubscribe(filters, this.<@Nullable RemoteException>onResponse(refusal -> {
+            if (refusal == null) {
+                done.run();
+            } else {
+                refused.accept(refusal);
+            }
+        }));
     }
 
     void reportSubscribed() {

@@ -6,10 +6,8 @@ import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.message.TopicFilters;
 import dev.mqttdq.message.TopicMove;
-import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -113,23 +111,23 @@ final class EarlierFilters {
             done.run();
             return;
         }
-        if (!store.callbacks().mayUnsubscribe()
-                || !move.awaited().isEmpty()
-                || !store.revoke(subscription.clientId(), due)) {
+        // Another instance with an older configuration may still want these filters, and another bridge may not have
+        // subscribed yet to the topics that an edit has moved to it.
+        boolean isNeeded =
+                !store.callbacks().mayUnsubscribe() || !move.awaited().isEmpty();
+        // The store must first record that the filters are no longer granted, or a restart could rely on them.
+        if (isNeeded || !store.revoke(subscription.clientId(), due)) {
             scope.schedule(POLL, () -> unsubscribe(scope, due, done));
             return;
         }
-        scope.connection().unsubscribe(due, scope.<@Nullable RemoteException>onResponse(refusal -> {
-            if (refusal == null) {
-                done.run();
-            } else {
-                log.warn(
+        scope.unsubscribe(
+                due,
+                done,
+                refusal -> log.warn(
                         "{}: {} refused to unsubscribe {}: {}",
                         subscription.bridge(),
                         subscription.source().displayName(),
                         Printable.of(String.join(", ", due)),
-                        refusal.getMessage());
-            }
-        }));
+                        refusal.getMessage()));
     }
 }

@@ -1,7 +1,10 @@
 package dev.mqttdq.ingress.session;
 
+import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.value.Profile;
 import dev.mqttdq.ingress.session.monitor.GrantChecks;
+import dev.mqttdq.ingress.session.retained.RetainedReplay;
+import dev.mqttdq.ingress.session.retained.SubscriptionIdentifiers;
 import dev.mqttdq.ingress.session.stored.Grants;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.loop.BackOff;
@@ -59,6 +62,9 @@ final class FilterSubscriber {
     private long arrivalsAtDisconnect;
     private boolean shareGroupVerified;
 
+    /** Whether a new session has yet to request the retained messages. It outlives the connection. */
+    private boolean lacksRetained;
+
     FilterSubscriber(LocalSubscription subscription, SessionContext context, Intake intake, Grants grants) {
         this.subscription = subscription;
         this.context = context;
@@ -80,6 +86,8 @@ final class FilterSubscriber {
             scope.reportProblem(problem);
             return;
         }
+        boolean isNew = !scope.connack().sessionPresent() || !context.store().exists(subscription);
+        lacksRetained = (lacksRetained || isNew) && wantsRetainedAt(scope);
         EarlierFilters earlier = new EarlierFilters(
                 subscription, context, catchUp, context.store().begin(subscription));
         if (subscription.needsIdentifiers() && !usesIdentifiers(scope)) {
@@ -94,10 +102,7 @@ final class FilterSubscriber {
         // filters, which need a new SUBSCRIBE to get their subscription identifiers.
         boolean keep =
                 subscription.resubscribingReplays(scope.connack().features().version()) && !usesIdentifiers(scope);
-        // With fallback servers, request every filter again, because the stored grants do not say which server has
-        // given them.
-        boolean hasOneServer = subscription.source().servers().size() == 1;
-        List<TopicFilter> held = keep && hasOneServer ? granted : List.of();
+        List<TopicFilter> held = keep ? granted : List.of();
         if (!scope.isV5()
                 && subscription.filters().stream()
                         .anyMatch(filter ->
@@ -106,6 +111,21 @@ final class FilterSubscriber {
         }
         requests.begin(subscription.filters(), held);
         requestNext(scope, earlier, true);
+    }
+
+    /**
+     * Whether a new session requests the retained messages, so that a new site receives its settings. A fallback server
+     * may have older ones, and after a change of the client ID they could overwrite newer messages.
+     */
+    private boolean wantsRetainedAt(ConnectionScope scope) {
+        BrokerSettings source = subscription.source();
+        boolean atFallback = !scope.connection().server().equals(source.broker());
+        if (!context.retained().areWantedInNewSession()
+                || (atFallback && source.link().returnsToPrimary())) {
+            return false;
+        }
+        return context.store().clientIds(subscription.bridge(), source.server()).stream()
+                .allMatch(subscription.clientId()::equals);
     }
 
     /** The wait before the earlier filters are unsubscribed. */
@@ -153,7 +173,7 @@ final class FilterSubscriber {
      */
     private void requestRetained(ConnectionScope scope, RetainedReplay.Request request, int markedAttempts) {
         List<TopicFilter> filters = requests.granted().stream()
-                .filter(context.retained().policy()::restores)
+                .filter(context.retained().policy()::replays)
                 .toList();
         RetainedReplay replay =
                 new RetainedReplay(request, scope.connection(), scope.connack(), filters, markedAttempts > 0);
@@ -242,6 +262,7 @@ final class FilterSubscriber {
         if (!requests.needsRetry()) {
             refusals.reset();
             retryAtNanos = null;
+            lacksRetained = false;
             allGranted(scope, earlier);
             return;
         }
@@ -357,6 +378,9 @@ final class FilterSubscriber {
             return SEND_NO_RETAINED;
         }
         int configured = subscription.source().retainHandling();
+        if (configured == BrokerSettings.AUTO_RETAIN_HANDLING) {
+            return lacksRetained ? SEND_RETAINED_IF_NEW : SEND_NO_RETAINED;
+        }
         return configured == SEND_RETAINED && granted.contains(filter) ? SEND_RETAINED_IF_NEW : configured;
     }
 

@@ -2,12 +2,31 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.ingress.session.monitor.SourceDeadline;
 import dev.mqttdq.mqtt.MessageListener;
+import dev.mqttdq.mqtt.SubscribingConnection;
+import dev.mqttdq.mqtt.packet.RemoteException;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The receiving side of a session. Called on the loop. */
 public interface Intake {
+
+    /** The session whose messages an intake receives. Called on the loop. */
+    interface Session {
+
+        /** Null while disconnected. */
+        @Nullable
+        SubscribingConnection connection();
+
+        /** An acknowledged message shows that the connection works. */
+        void acknowledgedOn(SubscribingConnection connection);
+
+        /** Replaces the connection, so that the broker redelivers its unacknowledged messages. */
+        void renew(RemoteException reason);
+
+        /** @param ceiling the number of unacknowledged messages at which the broker appears to stop sending */
+        default void windowSaturated(int ceiling) {}
+    }
 
     /** A listener that stores and acknowledges the messages of one session. */
     MessageListener newListener();

@@ -5,7 +5,6 @@ import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.TopicFilter;
 import dev.mqttdq.mqtt.MessageListener;
-import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -71,32 +70,7 @@ record RenamedTopics(Map<TopicFilter, TopicFilter> successors) {
     }
 
     MessageListener before(MessageListener next) {
-        if (successors.isEmpty()) {
-            return next;
-        }
-        return new MessageListener() {
-            @Override
-            public void arrived(SubscribingConnection connection, List<InboundPublish> publishes) {
-                next.arrived(
-                        connection,
-                        publishes.stream().map(RenamedTopics.this::rename).toList());
-            }
-
-            @Override
-            public void released(int packetId) {
-                next.released(packetId);
-            }
-
-            @Override
-            public void sessionCreated() {
-                next.sessionCreated();
-            }
-
-            @Override
-            public void lost(String topic) {
-                next.lost(topic);
-            }
-        };
+        return successors.isEmpty() ? next : next.mapping(this::rename);
     }
 
     private InboundPublish rename(InboundPublish publish) {

@@ -68,6 +68,7 @@ public final class SessionCleanup {
 
     /** Returns these brokers and all that were configured earlier. */
     public Collection<BrokerSettings> remember(Collection<BrokerSettings> present) {
+        sessions.servers().remember(present);
         present.stream()
                 .filter(broker -> broker.address() != null)
                 .forEach(broker -> brokers.put(broker.server(), broker));

@@ -2,6 +2,7 @@ package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.ingress.session.monitor.BrokerDropWatch;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
+import dev.mqttdq.ingress.session.retained.RetainedMessages;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.message.TopicMove;

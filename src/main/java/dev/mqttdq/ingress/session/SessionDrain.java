@@ -3,11 +3,9 @@ package dev.mqttdq.ingress.session;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.loop.BackOff;
-import dev.mqttdq.mqtt.packet.RemoteException;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Empties a session before it is ended. It unsubscribes all filters, so that the other members of a share group receive
@@ -90,14 +88,9 @@ final class SessionDrain {
         List<String> filters = Stream.concat(
                         subscription.subscribedFilters().stream(), store.earlierFilters(subscription).stream())
                 .toList();
-        scope.connection().unsubscribe(filters, scope.<@Nullable RemoteException>onResponse(refusal -> {
-            if (refusal != null) {
-                String problem =
-                        subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
-                scope.retry(problem, BackOff.STEADY, () -> leave(scope));
-                return;
-            }
-            answered.run();
-        }));
+        scope.unsubscribe(filters, answered, refusal -> {
+            String problem = subscription.source().displayName() + " refused to unsubscribe: " + refusal.getMessage();
+            scope.retry(problem, BackOff.STEADY, () -> leave(scope));
+        });
     }
 }

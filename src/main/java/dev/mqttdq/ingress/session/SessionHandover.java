@@ -7,6 +7,7 @@ import dev.mqttdq.ingress.session.stored.SessionOwners;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.message.TopicFilters;
+import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.status.WarningKind;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -47,7 +48,7 @@ public final class SessionHandover {
 
     /** Creates the receiving side of a previous session. */
     public interface Intakes {
-        Intake create(SessionContext context, Supplier<SourceSession> session);
+        Intake create(SessionContext context, Supplier<Intake.Session> session);
     }
 
     private enum Phase {
@@ -133,7 +134,8 @@ public final class SessionHandover {
     }
 
     private SourceSession newSession(LocalSubscription source, SessionContext itsContext, Intake itsIntake) {
-        return new SourceSession(source, itsContext, itsIntake, plan.topics().before(itsIntake.newListener()));
+        MessageListener messages = plan.topics().before(itsIntake.newListener());
+        return new SourceSession(source, itsContext, itsIntake, messages, previousIntakes);
     }
 
     /** Whether no previous session is left. */

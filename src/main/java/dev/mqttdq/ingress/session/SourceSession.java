@@ -1,13 +1,16 @@
 package dev.mqttdq.ingress.session;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.monitor.GrantChecks;
 import dev.mqttdq.ingress.session.monitor.ResumedBacklog;
 import dev.mqttdq.ingress.session.monitor.SourceDeadline;
+import dev.mqttdq.ingress.session.retained.RetainedReplay;
 import dev.mqttdq.ingress.session.stored.Grants;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
-import dev.mqttdq.ingress.session.stored.SessionStore;
+import dev.mqttdq.ingress.session.stored.SessionServers;
+import dev.mqttdq.ingress.session.stored.UndrainedSession;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.SerialLoop;
@@ -19,7 +22,6 @@ import dev.mqttdq.mqtt.MessageListener;
 import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.client.ConnectionLog;
 import dev.mqttdq.mqtt.client.Network;
-import dev.mqttdq.mqtt.client.SessionServers;
 import dev.mqttdq.mqtt.client.SupervisedConnection;
 import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
@@ -35,11 +37,13 @@ import org.slf4j.LoggerFactory;
 /**
  * One persistent session at a source broker. It keeps the session connected, moves it through its
  * {@link SessionPhase}s, and gives each connection to the {@link FilterSubscriber} or the {@link SessionDrain}. A
- * session is ended only after its backlog is stored.
+ * session is ended only after its backlog is stored. If it moves to another server, the {@link FormerSessions} drain
+ * what it has left behind.
  *
  * <p>Belongs to the loop; any thread may call {@link #state}.
  */
-public final class SourceSession implements ConnectionListener<SubscribingConnection>, ConnectionScope.Listener {
+public final class SourceSession
+        implements ConnectionListener<SubscribingConnection>, ConnectionScope.Listener, Intake.Session {
 
     private static final Logger log = LoggerFactory.getLogger(SourceSession.class);
 
@@ -58,12 +62,20 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     private final SupervisedConnection supervisor;
     private final SessionServers servers;
     private final GrantChecks checks;
+
+    /** Null for a previous session, because the current one drains for both. */
+    private final @Nullable FormerSessions former;
+
     private final ResumedBacklog backlog = new ResumedBacklog();
     private final CompletableFuture<Void> subscribed = new CompletableFuture<>();
 
     private SessionPhase phase = SessionPhase.ACTIVE;
     private boolean started;
     private boolean banned;
+
+    /** Whether an attempt since the last connection may have created a session without reading its CONNACK. */
+    private boolean mayHaveStartedSession;
+
     private int disconnects;
     private long arrivalsAtLastCheck;
     private long arrivalsAtEarlierCheck;
@@ -88,7 +100,12 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
 
     private volatile IngressState state = IngressState.INITIAL;
 
-    SourceSession(LocalSubscription subscription, SessionContext context, Intake intake, MessageListener messages) {
+    SourceSession(
+            LocalSubscription subscription,
+            SessionContext context,
+            Intake intake,
+            MessageListener messages,
+            SessionHandover.Intakes intakes) {
         this.subscription = subscription;
         this.context = context;
         this.intake = intake;
@@ -104,13 +121,13 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         drain = new SessionDrain(subscription, context, intake, this::drained);
         pace = new PaceWatch(subscription, context, intake);
         checks = new GrantChecks(subscription, context.monitor());
-        SessionStore store = context.store();
-        servers = new SessionServers(
-                source,
-                context.runtime(),
-                store.servers(subscription),
-                used -> store.recordServers(subscription, used));
+        servers = context.store().servers();
+        former = context.primary() ? new FormerSessions(this, context, intake, intakes) : null;
         Network network = context.runtime().network();
+        source.findServer(servers.lastServer(subscription.clientId()))
+                .filter(last ->
+                        !last.equals(source.broker()) && !source.sessionExpiry().isZero())
+                .ifPresent(fallback -> network.restoreServer(source, fallback));
         supervisor = SupervisedConnection.subscribing(
                         new ConnectionLog(subscription.bridge(), loop::nanoTime),
                         loop,
@@ -143,21 +160,25 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     }
 
     private ConnectionSettings connectionSettings() {
+        ServerAddress server = context.runtime().network().currentServer(subscription.source());
         ConnectionSettings settings =
-                subscription.sessionSettings(sessionExpiry()).at(servers.next());
+                subscription.sessionSettings(sessionExpiry()).at(server);
         boolean persistent = !settings.sessionExpiry().isZero();
-        boolean sameServer = settings.server().equals(servers.last());
+        if (former != null && persistent && phase == SessionPhase.ACTIVE) {
+            former.connecting(server);
+        }
         // With a deadline, discard the session unless the age of its messages is known. It is unknown for a session at
         // another server.
-        cleanStart = deadline != null && (!persistent || !sameServer || deadline.needsCleanStart());
-        // Allow extra time for the CONNACK of a resumed session only at the current server. A server that a failover
-        // has left must not delay the bridge for long.
-        boolean isCurrent = settings.server().equals(context.runtime().network().currentServer(settings.broker()));
-        boolean expected =
-                persistent && !cleanStart && isCurrent && context.store().exists(subscription);
+        cleanStart = deadline != null && (!persistent || hasMovedTo(server) || deadline.needsCleanStart());
+        boolean expected = persistent && !cleanStart && context.store().exists(subscription);
         return settings.with(settings.options()
                 .with(ConnectionOptions.Feature.EXPECTS_SESSION, expected)
                 .with(ConnectionOptions.Feature.CLEAN_START, cleanStart));
+    }
+
+    private boolean hasMovedTo(ServerAddress server) {
+        String last = servers.lastServer(subscription.clientId());
+        return last != null && !last.equals(server.written());
     }
 
     /**
@@ -211,7 +232,20 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         return disconnects;
     }
 
-    /** Null while disconnected. */
+    LocalSubscription subscription() {
+        return subscription;
+    }
+
+    /** The number of messages received so far. */
+    long arrivals() {
+        return intake.arrivals();
+    }
+
+    boolean isConnectingOrConnected() {
+        return scope != null || supervisor.isConnecting();
+    }
+
+    @Override
     public @Nullable SubscribingConnection connection() {
         return scope == null ? null : scope.connection();
     }
@@ -257,7 +291,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         started = false;
         abandonAttempt();
         supervisor.stop();
-        servers.disconnected(null);
+        stopFormerSessions();
         stopPings();
         stopDropWatch();
         grants.resume();
@@ -276,6 +310,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
      */
     private void abandonAttempt() {
         if (supervisor.isConnecting()) {
+            mayHaveStartedSession = true;
             grants.clear();
         }
     }
@@ -293,7 +328,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         supervisor.brokerIsReachable();
     }
 
-    /** An acknowledged message shows that the connection works. */
+    @Override
     public void acknowledgedOn(SubscribingConnection connection) {
         if (connection == connection()) {
             supervisor.progressed();
@@ -336,6 +371,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     void leave() {
         if (phase == SessionPhase.ACTIVE) {
             transitionTo(SessionPhase.DRAINING);
+            stopFormerSessions();
             stopDropWatch();
             publishState(state.connected(), false, scope == null ? state.problem() : null);
             if (scope != null) {
@@ -390,9 +426,8 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             ended();
             return;
         }
-        boolean moved = !connection.server().equals(servers.last());
-        servers.connected(
-                connection, subscription.sessionSettings(subscription.source().sessionExpiry()));
+        boolean moved = hasMovedTo(connection.server());
+        recordServer(connection, connack, moved);
         if (moved && context.primary()) {
             context.dropWatch().serverChanged();
         }
@@ -410,24 +445,52 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         }
         boolean hadSession = context.store().exists(subscription);
         checks.connected(connack, hadSession && !discarded && !moved, banned);
-        boolean returned =
-                moved && connection.server().equals(subscription.source().broker());
-        if (returned
-                && !discarded
-                && !connack.sessionPresent()
-                && !sessionExpiry().isZero()) {
-            checks.primaryLacksSession();
-        }
         banned = false;
         context.store()
                 .recordProtocol(subscription.clientId(), connack.features().version());
-        if (connack.sessionPresent() && !connection.isSessionInDoubt()) {
+        if (connack.sessionPresent() && !connection.isSessionInDoubt() && !moved) {
             grants.resume();
         } else {
             grants.clear();
         }
         publishState(true, false, null);
         beginRound(connection, connack);
+        if (former != null && phase == SessionPhase.ACTIVE) {
+            former.connected();
+        }
+    }
+
+    /** Records that the session is in use at this connection's server, and undrained at its former one. */
+    private void recordServer(SubscribingConnection connection, Connack connack, boolean moved) {
+        String key = subscription.clientId();
+        String server = connection.server().written();
+        UndrainedSession resumed = servers.find(server, key);
+        if (moved && !sessionExpiry().isZero()) {
+            String last = Objects.requireNonNull(servers.lastServer(key));
+            boolean wasShared = servers.shareSessions(last, server);
+            if (!connack.sessionPresent() && !cleanStart) {
+                servers.setShareSessions(last, server, false);
+                if (resumed != null || wasShared) {
+                    checks.serverLacksSession(connection.server(), subscription.wireClientId());
+                }
+            }
+            if (!servers.shareSessions(last, server)) {
+                servers.leave(key, last, context.runtime().messageClock().millis());
+            }
+            boolean isOwnSession = resumed != null || mayHaveStartedSession || connection.isSessionInDoubt();
+            boolean isNewAddress = subscription.source().findServer(last).isEmpty();
+            if (former != null && isNewAddress && connack.sessionPresent() && !isOwnSession) {
+                former.resumedFrom(last);
+            }
+        }
+        mayHaveStartedSession = false;
+        context.store().setInUse(subscription, server);
+    }
+
+    private void stopFormerSessions() {
+        if (former != null) {
+            former.stop();
+        }
     }
 
     /** Starts the deadline's checks on a new connection. Returns false if the connection has been closed instead. */
@@ -465,23 +528,31 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
     @Override
     public void disconnected(RemoteException reason) {
         disconnects++;
-        servers.disconnected(reason);
+        mayHaveStartedSession |= reason.mayHaveStartedSession();
         stopPings();
         banned |= reason.suggestsBan();
         arrivalsAtLastCheck = intake.arrivals();
         backlog.disconnected(intake.arrivals());
         subscriber.disconnected(reason);
         grants.suspend();
-        String conflict = supervisor.clientIdConflict();
+        endRound();
+        if (former != null) {
+            former.disconnected(reason);
+        }
+        String conflict = clientIdConflict();
         checks.clientIdConflict(conflict);
         checks.disconnected(reason);
-        endRound();
         String problem = Objects.requireNonNullElse(conflict, supervisor.describe(reason));
         publishState(false, false, phase.isDrained() ? null : problem);
         if (context.primary()) {
             context.dropWatch().disconnected(reason);
             context.monitor().absence().disconnected(loop.nanoTime());
         }
+    }
+
+    /** Null if there is none. A takeover by the drain of a former session is no conflict with another client. */
+    private @Nullable String clientIdConflict() {
+        return former != null && former.suspectsTakeover() ? null : supervisor.clientIdConflict();
     }
 
     private void stopDropWatch() {
@@ -547,7 +618,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
         return last != null && (last.isUnansweredOn(connection()) || last.mayBeCancelledOn(connection()));
     }
 
-    /** @param ceiling the number of unacknowledged messages at which the broker appears to stop sending */
+    @Override
     public void windowSaturated(int ceiling) {
         if (!context.dropWatch().hasCounter()) {
             checks.windowSaturated(ceiling);
@@ -561,6 +632,9 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             renew(stale);
         }
         pace.observe(state.subscribed());
+        if (former != null && started && phase == SessionPhase.ACTIVE) {
+            former.advance();
+        }
         if (scope != null) {
             arrivalsAtEarlierCheck = arrivalsAtLastCheck;
             arrivalsAtLastCheck = intake.arrivals();
@@ -575,7 +649,7 @@ public final class SourceSession implements ConnectionListener<SubscribingConnec
             publishState(false, false, "waiting for CONNACK while the broker may be loading the session");
         }
         if (context.primary()) {
-            checks.clientIdConflict(supervisor.clientIdConflict());
+            checks.clientIdConflict(clientIdConflict());
             checks.blockedBy(scope == null ? List.of() : scope.connection().blockedBy());
         }
         if (scope != null && context.primary()) {

@@ -9,6 +9,7 @@ import dev.mqttdq.mqtt.SessionMember;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * A bridge's part in a source session, which other bridges share if they subscribe with the same exact client ID.
@@ -17,19 +18,23 @@ import java.util.Map;
 final class StoredSessionMember implements SessionMember {
 
     private final String key;
-    private final String server;
-    private final SessionStore store;
+    private final Supplier<Map<String, String>> members;
     private final TopicFilters wanted;
     private final TopicFilters stored;
     private volatile boolean leaving;
 
     /** @param wanted the configured filters; none for a bridge that only has to be removed from the session */
     StoredSessionMember(String key, String server, SessionStore store, TopicFilters wanted) {
+        this(key, () -> store.members(key, server), wanted, store.filters(key));
+    }
+
+    /** @param subscribed the filters that the session may have, as they appear in SUBSCRIBE */
+    StoredSessionMember(
+            String key, Supplier<Map<String, String>> members, TopicFilters wanted, List<String> subscribed) {
         this.key = key;
-        this.server = server;
-        this.store = store;
+        this.members = members;
         this.wanted = wanted;
-        stored = LocalSubscription.withoutShareGroup(store.filters(key));
+        stored = LocalSubscription.withoutShareGroup(subscribed);
     }
 
     void setLeaving(boolean leaving) {
@@ -43,7 +48,7 @@ final class StoredSessionMember implements SessionMember {
 
     @Override
     public Map<String, String> members() {
-        return store.members(key, server);
+        return members.get();
     }
 
     @Override

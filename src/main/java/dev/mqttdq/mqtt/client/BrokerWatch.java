@@ -358,9 +358,7 @@ final class BrokerWatch implements ConnectionObserver {
         if (loginLimit.isImposed() && !registry.isActive(WarningKind.CONNECTIONS_DISPLACED)) {
             warnings.add(0, loginLimit.warning());
         }
-        if (throttle.hasConnection(failover.server(broker))) {
-            failover.warning(broker).ifPresent(warnings::add);
-        }
+        warnings.addAll(failover.warnings(broker, throttle.hasConnection(failover.server(broker))));
         Warning banned = banning == null ? null : ban.warning(banning, now);
         if (banned != null) {
             warnings.add(banned);

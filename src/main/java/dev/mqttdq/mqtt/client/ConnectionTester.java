@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ProxyAddress;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
@@ -63,7 +64,7 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
     /**
      * The result of one step.
      *
-     * @param step {@code name}, {@code tcp}, {@code tls}, {@code mqtt} or {@code publish}
+     * @param step {@code name}, {@code tcp}, {@code tls}, {@code mqtt}, {@code publish} or {@code fallback}
      * @param detail the finding or the error
      * @param advice the remedy; null if the step succeeded
      */
@@ -116,6 +117,35 @@ public final class ConnectionTester implements ConnectionListener<PublishingConn
         if (connected) {
             ConnectDelay.endBackOff(network, settings.broker());
         }
+        return tester.steps;
+    }
+
+    /** Like {@link #run}, followed by one step for each fallback server. No message is published at those. */
+    public static List<Step> runAtEachServer(
+            Network network,
+            ConnectionSettings settings,
+            @Nullable String topic,
+            byte[] payload,
+            LongSupplier nanoTime) {
+        BrokerSettings broker = settings.broker();
+        List<Step> steps = new ArrayList<>(run(network, settings, topic, payload, nanoTime));
+        // In a cluster, a login at another node could displace the only connection that the broker allows.
+        boolean mayLogIn = broker.link().clientid() == null && !network.allowsOneConnection(broker);
+        for (ServerAddress server : broker.servers().subList(1, broker.servers().size())) {
+            ConnectionSettings there = settings.withBroker(broker.withServer(server));
+            List<Step> own =
+                    mayLogIn ? run(network, there, null, payload, nanoTime) : runTransport(network, there, nanoTime);
+            Step last = own.get(own.size() - 1);
+            long millis = own.stream().mapToLong(Step::millis).sum();
+            String note = last.ok() && !mayLogIn ? "; the login is not tested" : "";
+            steps.add(new Step("fallback", last.ok(), millis, server + ": " + last.detail() + note, last.advice()));
+        }
+        return steps;
+    }
+
+    private static List<Step> runTransport(Network network, ConnectionSettings settings, LongSupplier nanoTime) {
+        ConnectionTester tester = new ConnectionTester(network, settings, nanoTime);
+        tester.transport();
         return tester.steps;
     }
 

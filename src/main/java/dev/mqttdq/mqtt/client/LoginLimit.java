@@ -68,6 +68,7 @@ final class LoginLimit {
     private long nextCheckNanos;
     private int inconclusiveChecks;
     private volatile boolean imposed;
+    private volatile boolean hasCoexisted;
     private volatile boolean checking;
     private volatile @Nullable ConnectionSettings sourceSession;
     private volatile @Nullable Will will;
@@ -108,6 +109,15 @@ final class LoginLimit {
         return isImposed() && mayApplyTo(broker);
     }
 
+    /**
+     * Whether a clean start with another client ID could discard the session of a bridge, because the broker may keep
+     * only one for each account. No broker with a profile does, nor one that has served two connections at once.
+     */
+    boolean mayHaveOneSession(BrokerSettings broker) {
+        boolean isRuledOut = !imposed && (hasCoexisted || broker.profile() != null);
+        return sourceSession != null && mayApplyTo(broker) && !isRuledOut;
+    }
+
     /** Whether a check is running, during which nothing else may connect or publish. */
     boolean isChecking() {
         return checking;
@@ -142,6 +152,7 @@ final class LoginLimit {
         boolean besideEstablished = others.stream().anyMatch(other -> isEstablished(other, now));
         if (besideEstablished && isEstablished(lost, now)) {
             coexistedAtNanos = now;
+            hasCoexisted = true;
         }
         boolean suspected = facts.mayBeTakeover()
                 && now - coexistedAtNanos >= COEXISTENCE_VALID.toNanos()

@@ -263,6 +263,28 @@ public final class Network implements AutoCloseable {
         }
 
         /**
+         * Like {@link #subscriber}, for a session at a server that may no longer be the broker's current one. The
+         * connection is then separate from those that have the same client ID at the current server.
+         */
+        public SubscribingConnection formerSubscriber(
+                ConnectionSettings settings,
+                SessionMember member,
+                ReceiveBudget budget,
+                ConnectionListener<SubscribingConnection> listener,
+                MessageListener messages) {
+            BrokerSettings broker = settings.broker();
+            if (settings.server().equals(currentServer(broker))) {
+                return subscriber(settings, member, budget, listener, messages);
+            }
+            ConnectionSettings observed = watch(broker).observing(settings);
+            if (broker.link().clientid() == null) {
+                return dedicated(observed, budget, listener, messages);
+            }
+            SharedConnection atServer = shared(List.of(settings.server(), settings.clientId()));
+            return new SharedSubscriber(atServer, observed, member, budget, listener, messages);
+        }
+
+        /**
          * Creates an unconnected connection for publishing, shared if the broker's settings ask for that or the broker
          * requires it.
          */
@@ -367,11 +389,11 @@ public final class Network implements AutoCloseable {
         return watch == null ? List.of() : watch.warnings(broker);
     }
 
-    /** Names each fallback server to which one of these brokers is connected. */
+    /** Names each fallback server to which one of these brokers is connected, and the servers that have failed. */
     public List<String> fallbackNotices(List<BrokerSettings> brokers) {
         return brokers.stream()
                 .flatMap(broker -> warnings(broker).stream())
-                .filter(warning -> warning.is(WarningKind.FALLBACK_SERVER))
+                .filter(warning -> warning.is(WarningKind.FALLBACK_SERVER) || warning.is(WarningKind.SERVER_FAILED))
                 .map(Warning::message)
                 .toList();
     }
@@ -380,6 +402,11 @@ public final class Network implements AutoCloseable {
     public ServerAddress currentServer(BrokerSettings broker) {
         BrokerWatch watch = watches.get(watchKey(broker));
         return watch == null ? broker.broker() : watch.failover().server(broker);
+    }
+
+    /** Continues at the fallback server of an earlier process, unless this one is already connected to the broker. */
+    public void restoreServer(BrokerSettings broker, ServerAddress fallback) {
+        nextIoThread().watch(broker).failover().restore(fallback);
     }
 
     public ProbeDrops probeDrops(BrokerSettings broker) {

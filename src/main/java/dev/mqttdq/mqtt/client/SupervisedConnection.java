@@ -102,6 +102,7 @@ public final class SupervisedConnection {
     private final BackOff backOff;
     private final Role<?> role;
 
+    private Workload workload = Workload.UNKNOWN;
     private ClosePolicy policy;
     private Lease lease = Lease.PERMANENT;
     private Executor plannedReconnects = Runnable::run;
@@ -217,6 +218,7 @@ public final class SupervisedConnection {
      * Lets the {@link ClosePolicy} consider the user's messages when the connection closes. Call it before the start.
      */
     public SupervisedConnection carrying(Workload workload) {
+        this.workload = workload;
         policy = new ClosePolicy(backOff, workload);
         return this;
     }
@@ -345,10 +347,14 @@ public final class SupervisedConnection {
         linkProgressed();
     }
 
-    /** The link has carried a message, even if its exchange is incomplete. Only the connect budget counts that. */
+    /** The link has carried a message, even if its exchange is incomplete. The back-off does not count that. */
     public void linkProgressed() {
         if (budget != null) {
             budget.progressed();
+        }
+        if (attempt != null && attempt.hasFallback) {
+            attempt.hasProgressed = true;
+            attempt.failover.progressed(attempt.atServer());
         }
     }
 
@@ -533,7 +539,7 @@ public final class SupervisedConnection {
         Attempt<?> next = new Attempt<>(now, observer, role);
         attempt = next;
         next.connection.connect();
-        if (now.broker().servers().size() > 1) {
+        if (next.hasFallback) {
             followServer(next);
         }
         if (maxDelay != null && connectTime != null) {
@@ -574,7 +580,7 @@ public final class SupervisedConnection {
             return;
         }
         loop.schedule(POLL, () -> followServer(which));
-        Failover failover = failover(which.settings);
+        Failover failover = which.failover;
         ServerAddress current = failover.server(which.settings.broker());
         String why =
                 current.equals(which.settings.broker().broker()) ? "to the primary server" : "to a fallback server";
@@ -584,8 +590,7 @@ public final class SupervisedConnection {
             }
         } else if (state == State.CONNECTED) {
             plannedReconnects.execute(() -> reconnect(why));
-        } else if (which.acceptedAtNanos != null || !current.equals(which.currentAtStart)) {
-            // An attempt that began after the change has chosen its server on purpose.
+        } else {
             reconnect(why);
         }
     }
@@ -596,10 +601,10 @@ public final class SupervisedConnection {
      */
     private boolean awaitsServer(Attempt<?> which, long acceptedAtNanos) {
         BrokerSettings broker = which.settings.broker();
-        if (which.settings.receiving() || broker.servers().size() == 1) {
+        if (which.settings.receiving() || !which.hasFallback) {
             return false;
         }
-        Failover failover = failover(which.settings);
+        Failover failover = which.failover;
         long waitNanos = 2 * (acceptedAtNanos - which.startedAtNanos) + PRIMARY_WAIT.toNanos();
         boolean awaitsCheck = failover.awaitsPrimaryCheck(broker) && loop.nanoTime() - acceptedAtNanos < waitNanos;
         return awaitsCheck || which.finishing || !which.connection.server().equals(failover.server(broker));
@@ -611,8 +616,9 @@ public final class SupervisedConnection {
         }
         if (which.acceptedAtNanos == null) {
             which.acceptedAtNanos = loop.nanoTime();
+            which.acceptedAtIoNanos = ioThread.nanoTime();
             connectTime = Duration.ofNanos(which.acceptedAtNanos - which.startedAtNanos);
-            failover(which.settings).accepted(which.settings.broker(), which.connection.server());
+            which.failover.accepted(which.settings.broker(), which.connection.server());
         }
         if (awaitsServer(which, which.acceptedAtNanos)) {
             timer = loop.schedule(CHECK_POLL, () -> connected(which, connack));
@@ -678,6 +684,9 @@ public final class SupervisedConnection {
             // The many attempts of an outage must not give the first refusal the longest back-off.
             policy.forgetFailedAttempts();
         }
+        if (which.hasFallback) {
+            reportStallOrRedirect(which, reason);
+        }
         ClosePolicy.Decision decision = policy.closed(reason, paced(which.settings), wasConnected, loop.nanoTime());
         log.debug("{}: {}; {}", which.settings.clientId(), reason.getMessage(), decision);
         action = decision.action();
@@ -705,7 +714,20 @@ public final class SupervisedConnection {
         BrokerWatch broker = ioThread.watch(failed.broker());
         boolean servesOthers = reason.isRefusedConnect() && broker.throttle().hasConnection(failed.server());
         if (failed.broker().servers().size() > 1 && !servesOthers) {
-            broker.failover().attemptFailed(failed, lease);
+            broker.failover().attemptFailed(failed, reason, lease);
+        }
+    }
+
+    private void reportStallOrRedirect(Attempt<?> which, RemoteException reason) {
+        Disconnect facts = reason.disconnect();
+        // A keep-alive timeout of an idle connection only shows a broken link.
+        boolean wasWaiting = facts == null || !facts.hadNothingInFlight();
+        boolean isStall = reason.isTimeout() && wasWaiting && !workload.isSendingLargeMessage();
+        if (reason.isRedirect()) {
+            which.failover.redirected(which.atServer(), reason, lease);
+        } else if (isStall && which.acceptedAtNanos != null) {
+            which.failover.stalled(
+                    which.atServer(), which.hasProgressed ? null : which.acceptedAtIoNanos, reason, lease);
         }
     }
 
@@ -775,19 +797,31 @@ public final class SupervisedConnection {
         private final ConnectionSettings settings;
         private final C connection;
         private final ConnectionListener<C> listener;
-        private final ServerAddress currentAtStart;
+        private final Failover failover;
+        private final boolean hasFallback;
         private final long startedAtNanos = loop.nanoTime();
 
         /** Null until the broker has accepted it. */
         private @Nullable Long acceptedAtNanos;
 
+        /** The same moment by the clock of the I/O threads, which the {@link Failover} uses. */
+        private long acceptedAtIoNanos;
+
+        private boolean hasProgressed;
         private boolean finishing;
 
         Attempt(ConnectionSettings settings, ConnectionObserver observer, Role<C> role) {
             this.settings = settings;
-            currentAtStart = failover(settings).server(settings.broker());
+            failover = failover(settings);
+            hasFallback = settings.broker().servers().size() > 1;
             listener = role.listener();
             connection = role.factory().apply(settings.with(settings.options().withObserver(observer)), this);
+        }
+
+        /** Its settings with the actual server, which another user of a shared connection may have chosen. */
+        ConnectionSettings atServer() {
+            ServerAddress server = connection.server();
+            return server.equals(settings.server()) ? settings : settings.at(server);
         }
 
         CompletableFuture<?> finish(String why) {

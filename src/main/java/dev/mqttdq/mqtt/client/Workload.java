@@ -34,6 +34,11 @@ public interface Workload {
         return false;
     }
 
+    /** Whether the oldest message in flight is so large that a slow link could explain a timeout. */
+    default boolean isSendingLargeMessage() {
+        return false;
+    }
+
     /** Called first at each close of an accepted connection. */
     default InFlight interrupted(RemoteException reason) {
         return InFlight.NONE;

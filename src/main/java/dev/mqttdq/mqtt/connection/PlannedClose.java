@@ -4,16 +4,13 @@ import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.MqttConnection;
 import dev.mqttdq.mqtt.PublishExchange;
-import dev.mqttdq.mqtt.SubscribingConnection;
 import dev.mqttdq.mqtt.packet.OutboundPublish;
-import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.mqtt.packet.Will;
 import io.netty.channel.EventLoop;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -22,8 +19,7 @@ import java.util.function.BooleanSupplier;
  *
  * <ol>
  *   <li>The connection publishes nothing new, and waits for the acknowledgements of its messages in flight.
- *   <li>If it leaves for another server, it publishes its will, which DISCONNECT would discard. It also receives the
- *       backlog of a fallback server, because the session there is going to be ended.
+ *   <li>If it leaves for another server, it publishes its will, which DISCONNECT would discard.
  *   <li>If it receives messages, it stops reading, and waits until it has stored and acknowledged those that it has.
  *   <li>It then disconnects, and reads the messages in transit until the broker closes the socket.
  * </ol>
@@ -39,12 +35,6 @@ final class PlannedClose {
     private static final Duration MAX_WAIT = Duration.ofSeconds(5);
 
     private static final Duration POLL = Duration.ofMillis(10);
-
-    /** The limit for receiving a backlog, because new traffic alone may keep the broker's in-flight window full. */
-    private static final Duration MAX_BACKLOG_WAIT = Duration.ofMinutes(5);
-
-    private static final Duration BACKLOG_POLL = Duration.ofSeconds(1);
-    private static final int UNANSWERED = -1;
 
     private final BrokerConnection connection;
     private final ConnectionSettings settings;
@@ -80,35 +70,7 @@ final class PlannedClose {
                     new PublishExchange(),
                     refusal -> answered.set(true));
         }
-        boolean atFallback = !settings.server().equals(settings.broker().broker());
-        long endNanos = thread.ticker().nanoTime() + MAX_BACKLOG_WAIT.toNanos();
-        await(
-                answered::get,
-                atFallback && settings.receiving() ? () -> receiveBacklog(endNanos) : this::finishReceiving);
-    }
-
-    /**
-     * Keeps receiving until the broker's backlog has ended, which is when a ping finds room in the broker's in-flight
-     * window. Each ping is delayed a moment, so that a resumed session has time to load.
-     */
-    private void receiveBacklog(long endNanos) {
-        AtomicInteger inflight = new AtomicInteger(UNANSWERED);
-        var unused = thread.schedule(
-                () -> connection.countInflight(inflight::set), BACKLOG_POLL.toNanos(), TimeUnit.NANOSECONDS);
-        await(() -> inflight.get() != UNANSWERED, () -> {
-            int window = Math.min(SubscribingConnection.ASSUMED_WINDOW, settings.receiveMaximum());
-            boolean unanswered = inflight.get() == UNANSWERED;
-            if (unanswered && !connection.isReceiving()) {
-                // The connection may have died unnoticed. A failure lets its session try this server once more.
-                connection.fail(RemoteException.keepAliveTimeout());
-                complete();
-            } else if ((unanswered || inflight.get() >= window)
-                    && thread.ticker().nanoTime() - endNanos < 0) {
-                receiveBacklog(endNanos);
-            } else {
-                finishReceiving();
-            }
-        });
+        await(answered::get, this::finishReceiving);
     }
 
     private void finishReceiving() {

@@ -59,6 +59,10 @@ public record InboundPublish(
         return withProperties(properties.withUserProperties(all));
     }
 
+    public InboundPublish withoutRetain() {
+        return new InboundPublish(packetId, topic, payload, qos, false, duplicate, properties, subscriptions, skipped);
+    }
+
     public InboundPublish withProperties(MessageProperties others) {
         return new InboundPublish(packetId, topic, payload, qos, retain, duplicate, others, subscriptions, skipped);
     }

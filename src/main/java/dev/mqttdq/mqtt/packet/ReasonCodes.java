@@ -20,6 +20,8 @@ public final class ReasonCodes {
     public static final int PACKET_TOO_LARGE = 0x95;
     static final int RETAIN_NOT_SUPPORTED = 0x9a;
     static final int QOS_NOT_SUPPORTED = 0x9b;
+    static final int USE_ANOTHER_SERVER = 0x9c;
+    static final int SERVER_MOVED = 0x9d;
 
     private static final Map<Integer, String> V5 = Map.ofEntries(
             Map.entry(0x80, "unspecified error"),

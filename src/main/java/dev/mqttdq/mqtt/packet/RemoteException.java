@@ -43,6 +43,7 @@ public class RemoteException extends RuntimeException {
         INTERRUPTED_SESSION_CHECK,
         NOT_LISTENING,
         CREDENTIALS_REFUSED,
+        REDIRECTED,
         BANNED,
         POSSIBLY_BANNED,
         UNTRUSTED_CERTIFICATE,
@@ -95,11 +96,22 @@ public class RemoteException extends RuntimeException {
         Kind kind = ReasonCodes.refusesCredentials(code) ? Kind.CREDENTIALS_REFUSED : Kind.OTHER;
         if (code == ReasonCodes.BANNED) {
             kind = Kind.BANNED;
+        } else if (isRedirect(code)) {
+            kind = Kind.REDIRECTED;
         }
         if (ReasonCodes.isInvalidClientId(code)) {
             cause += "; allow this client ID at the broker, or set clientid_prefix to a prefix that it allows";
         }
         return new RemoteException(Reason.REASON_CODE, 0, "connection refused with " + cause, kind);
+    }
+
+    /** Whether the broker's CONNACK or DISCONNECT says that the client should use another server. */
+    public boolean isRedirect() {
+        return kind == Kind.REDIRECTED || isRedirect(code);
+    }
+
+    private static boolean isRedirect(int code) {
+        return code == ReasonCodes.USE_ANOTHER_SERVER || code == ReasonCodes.SERVER_MOVED;
     }
 
     public boolean refusesCredentials() {

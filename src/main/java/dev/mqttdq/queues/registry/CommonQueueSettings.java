@@ -61,10 +61,6 @@ public record CommonQueueSettings(
         return equals(new CommonQueueSettings(other.source, other.instance, other.publisher, other.problem, written));
     }
 
-    public boolean hasSession() {
-        return source != null && !source.isListener();
-    }
-
     /**
      * The broker session of a queue. Each queue has its own share group, because otherwise queues and bridges with the
      * same filter would split the messages between them. The group is the same on all instances, and has no forbidden
@@ -75,8 +71,13 @@ public record CommonQueueSettings(
         if (source == null || source.isListener() || !definition.settings().hasSource()) {
             // This also covers a queue without a source. The listener routes nothing to it, but it still delivers its
             // backlog.
-            return LocalSubscription.ofListener(
+            LocalSubscription listener = LocalSubscription.ofListener(
                     ListenerSources.nameOfQueue(definition.name()), BrokerReferences.LISTENER, wanted);
+            if (!definition.settings().hasSource()) {
+                // It must not receive anything from a former session either.
+                return listener;
+            }
+            return listener.succeeding(sessions.ownersOf("." + definition.id()), sessions);
         }
         String name =
                 URLEncoder.encode(definition.name(), StandardCharsets.UTF_8).replace("+", "%20");

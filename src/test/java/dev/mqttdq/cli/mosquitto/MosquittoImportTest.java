@@ -383,6 +383,13 @@ class MosquittoImportTest {
     }
 
     @Test
+    void theOptionsNameAfterACommaIsNoServer() throws IOException {
+        assertThat(remote("address a:1,address b:2;topic a out").servers())
+                .map(Object::toString)
+                .containsExactly("a:1", "b:2");
+    }
+
+    @Test
     void incomingTopicsFailOverWithTheirClientId() throws IOException {
         String options = "addresses a:1 b:2;remote_clientid boat;topic a in 1";
 

@@ -2,6 +2,7 @@ package dev.mqttdq.config.advice.hints;
 
 import dev.mqttdq.config.binding.Setting;
 import dev.mqttdq.config.binding.SettingType;
+import dev.mqttdq.config.binding.Spellings;
 import dev.mqttdq.config.settings.MessageQueuesSettings;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,9 +14,6 @@ import java.util.regex.Pattern;
  * file. Quotes no value, because it may come from a variable.
  */
 final class NameAdvice {
-
-    private static final Pattern SWITCH_WORD =
-            Pattern.compile("(?i)on|yes|true|enabled?|off|no|false|disabled?|none|null|nil|unset");
 
     /** The notations of JSONPath, JSON Pointer, jq and SQL. */
     private static final Pattern JSON_PATH = Pattern.compile("[./\\[]|->");
@@ -56,7 +54,7 @@ final class NameAdvice {
         }
         // Treat 0 and 1 as a switch only for a field name, because a site or a client may well be called 1.
         boolean isDigitAsField = FIELD_NAMES.contains(setting.key()) && text.matches("[01]");
-        return isDigitAsField || SWITCH_WORD.matcher(text).matches();
+        return isDigitAsField || Spellings.isSwitchWord(text);
     }
 
     private static boolean isOffWhenOmitted(Setting setting) {

@@ -1,6 +1,7 @@
 package dev.mqttdq.ingress.session.monitor;
 
 import dev.mqttdq.config.settings.BrokerSettings;
+import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
 import dev.mqttdq.message.Printable;
@@ -17,7 +18,10 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Compares what the source broker grants with what was requested, and reports the differences. */
+/**
+ * Raises and clears the warnings of a source session: about its login, about sessions that are lost or left behind, and
+ * about what the broker grants in place of what was requested.
+ */
 public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor) {
 
     /**
@@ -91,15 +95,38 @@ public record GrantChecks(LocalSubscription subscription, SourceMonitor monitor)
     }
 
     /**
-     * Reports that the primary server did not have the session on the return from a fallback server. This is only a
-     * notice, because a server without persistence loses the session whenever it fails.
+     * Reports that a server no longer had the session that was left there. This is only a notice, because a server
+     * without persistence loses the session whenever it fails.
      */
-    public void primaryLacksSession() {
+    public void serverLacksSession(ServerAddress server, String clientId) {
         Warning lost = WarningKind.SESSION_LOST.with(
-                "the primary server of %s did not have the session '%s', so messages published there before the return are missed"
-                        .formatted(subscription.source().displayName(), Printable.of(subscription.wireClientId())),
-                "Enable persistence at the primary server");
+                "the server %s no longer had the session '%s', so any messages that it had queued are missed"
+                        .formatted(server, Printable.of(clientId)),
+                "Enable persistence at that server");
         warnings().raise(lost.asNotice());
+    }
+
+    public void sessionUndrained(ServerAddress server, String clientId, String cause) {
+        warnings()
+                .raise(
+                        WarningKind.SESSION_UNDRAINED,
+                        "the session '%s' at %s, which is no longer in use, may still hold messages (%s)"
+                                .formatted(Printable.of(clientId), server, cause),
+                        "They arrive when that server is reachable. If it is gone for good, remove it from the configuration and restart the service");
+    }
+
+    public void sessionsDrained() {
+        warnings().clear(WarningKind.SESSION_UNDRAINED);
+    }
+
+    public void sessionGivenUp(String server, String clientId, String cause) {
+        monitor.countLostSession();
+        warnings()
+                .raise(
+                        WarningKind.SESSION_LOST,
+                        "the session '%s' at %s was given up with any messages that it held, because %s"
+                                .formatted(Printable.of(clientId), server, cause),
+                        "Publish those messages again. To move a source without loss, change its address by a reload while both servers run");
     }
 
     /**

@@ -31,6 +31,9 @@ public record LocalSubscription(
         @Nullable String shareGroup,
         String targetClientId) {
 
+    /** What may follow the bridge's name in a client ID: the hash of an instance, and a number that makes it unique. */
+    private static final String SUFFIXES = "(-[0-9a-f]{8})?(-\\d+)?";
+
     public LocalSubscription(
             String bridge, BrokerSettings source, Selection wanted, String clientId, @Nullable String shareGroup) {
         this(bridge, source, wanted, clientId, shareGroup, clientId);
@@ -52,6 +55,20 @@ public record LocalSubscription(
      * @param formerly the bridge's former name; null for none
      */
     public static LocalSubscription of(
+            String bridge,
+            @Nullable String formerly,
+            BrokerSettings source,
+            Selection wanted,
+            Instance instance,
+            SessionStore sessions) {
+        List<String> owners = formerly == null ? List.of(bridge) : List.of(bridge, formerly);
+        owners.forEach(owner -> sessions.followAddress(owner, source));
+        LocalSubscription subscription = withStoredClientId(bridge, formerly, source, wanted, instance, sessions);
+        owners.forEach(owner -> sessions.leaveFormerSources(owner, subscription));
+        return subscription;
+    }
+
+    private static LocalSubscription withStoredClientId(
             String bridge,
             @Nullable String formerly,
             BrokerSettings source,
@@ -93,6 +110,16 @@ public record LocalSubscription(
     }
 
     /**
+     * Gives a subscription at the listener the key of a session that it still has at its former source, if any, so that
+     * this session is drained. See {@link SessionStore#formerSession}.
+     *
+     * @param owners the names under which that session may be stored
+     */
+    public LocalSubscription succeeding(List<String> owners, SessionStore sessions) {
+        return sessions.firstSessionOf(owners).map(this::withClientId).orElse(this);
+    }
+
+    /**
      * Adapts the subscription for one of several bridges that have the same fixed {@code clientid}. They share the
      * session at the broker, but each needs its own entry in the store.
      */
@@ -102,7 +129,10 @@ public record LocalSubscription(
         }
         String key = sessions.unusedClientId(SessionEntries.sharedKey(targetClientId, bridge), bridge);
         boolean hasSession = !sessions.clientIds(bridge, source.server()).isEmpty();
-        return new LocalSubscription(bridge, source, wanted, hasSession ? clientId : key, shareGroup, key);
+        LocalSubscription sharing =
+                new LocalSubscription(bridge, source, wanted, hasSession ? clientId : key, shareGroup, key);
+        sessions.leaveFormerSources(bridge, sharing);
+        return sharing;
     }
 
     /** The client ID as the broker knows it. */
@@ -118,6 +148,16 @@ public record LocalSubscription(
                 .findFirst();
     }
 
+    /** Whether this session key has the client ID that the bridge would get at this source today. */
+    static boolean isDerived(String key, String bridge, BrokerSettings source) {
+        String exact = source.link().clientid();
+        if (exact != null) {
+            return SessionEntries.clientId(key).equals(exact);
+        }
+        String name = prefix(source) + bridge;
+        return key.startsWith(name) && key.substring(name.length()).matches(SUFFIXES);
+    }
+
     /**
      * Whether a stored client ID has the configured prefix. If it ends with the bridge's name, the whole part before
      * that must match, so that a change of the prefix from "abc-" to "ab" is noticed too. After a rename, only the
@@ -127,7 +167,7 @@ public record LocalSubscription(
         String suffix = prefix(source).substring(source.clientidPrefix().length()) + bridge;
         return clientId.startsWith(prefix(source) + bridge)
                 || (clientId.startsWith(source.clientidPrefix())
-                        && !clientId.matches(".*" + Pattern.quote(suffix) + "(-[0-9a-f]{8})?(-\\d+)?"));
+                        && !clientId.matches(".*" + Pattern.quote(suffix) + SUFFIXES));
     }
 
     /**
@@ -159,9 +199,16 @@ public record LocalSubscription(
      * the session from before a rename.
      */
     public LocalSubscription orKnownBy(String part, SessionStore sessions) {
-        return sessions.knownBy(part, clientId, source.server())
+        if (sessions.exists(this)) {
+            return this;
+        }
+        List<String> formerNames = sessions.ownersOf(part);
+        formerNames.forEach(owner -> sessions.followAddress(owner, source));
+        LocalSubscription subscription = sessions.knownBy(part, clientId, source.server())
                 .map(known -> new LocalSubscription(bridge, source, wanted, known, shareGroup))
                 .orElse(this);
+        formerNames.forEach(owner -> sessions.leaveFormerSources(owner, subscription));
+        return subscription;
     }
 
     /**

@@ -57,6 +57,20 @@ record SessionEntry(String server, String bridge, List<Filter> filters) {
         return new SessionEntry(server, otherBridge, filters);
     }
 
+    /** The entry for another address, which has granted nothing yet. */
+    SessionEntry movedTo(String otherServer) {
+        return new SessionEntry(otherServer, bridge, revoking(any -> true).filters);
+    }
+
+    /** The entry with those of these filters that it lacks, as not granted. */
+    SessionEntry adding(List<String> onWire) {
+        List<Filter> all = new ArrayList<>(filters);
+        onWire.stream()
+                .filter(added -> filters.stream().noneMatch(filter -> filter.onWire.equals(added)))
+                .forEach(added -> all.add(Filter.unconfirmed(added)));
+        return new SessionEntry(server, bridge, all);
+    }
+
     /** The entry with the selected filters marked as not granted. */
     SessionEntry revoking(Predicate<String> selected) {
         List<Filter> revoked = filters.stream()

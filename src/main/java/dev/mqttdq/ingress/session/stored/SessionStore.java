@@ -2,7 +2,6 @@ package dev.mqttdq.ingress.session.stored;
 
 import dev.mqttdq.config.reload.ActiveConfiguration;
 import dev.mqttdq.config.settings.BrokerSettings;
-import dev.mqttdq.config.settings.ServerAddress;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.stored.SessionEntry.Filter;
 import dev.mqttdq.message.TopicFilter;
@@ -21,8 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +41,6 @@ public final class SessionStore {
 
     private static final int PROTOCOLS_VERSION = 1;
     private static final int EXCLUSIVE_VERSION = 1;
-    private static final int SERVERS_VERSION = 1;
 
     private final SessionEntries entries;
     private final DropBaselines dropBaselines;
@@ -56,8 +52,10 @@ public final class SessionStore {
     /** The session that owns the only connection of a remote that allows just one, by the remote's name and server. */
     private final StoredProperties exclusive;
 
-    /** The servers of each session that has used a fallback server, the last one first, separated by spaces. */
-    private final StoredProperties servers;
+    private final SessionServers servers;
+
+    /** For each session at a bridge's former source, the key of the session that replaces it, and will drain it. */
+    private final Map<String, String> successors = new HashMap<>();
 
     /**
      * The servers that still deliver the backlog of a filter after its UNSUBSCRIBE. They are not stored, because
@@ -87,10 +85,10 @@ public final class SessionStore {
         };
         legacyProtocols = new StoredProperties(catalog, key + ".protocols", PROTOCOLS_VERSION, onFailure);
         exclusive = new StoredProperties(catalog, key + ".exclusive", EXCLUSIVE_VERSION, onFailure);
-        servers = new StoredProperties(catalog, key + ".servers", SERVERS_VERSION, onFailure);
         StoredProperties main = new StoredProperties(catalog, key, VERSION, onFailure);
         main.migrate(SessionEntry::migrate);
         entries = new SessionEntries(main, catalog, key, onFailure);
+        servers = new SessionServers(entries, catalog, key, onFailure);
         indexSharedSessions();
     }
 
@@ -168,7 +166,9 @@ public final class SessionStore {
      * as after the data directory was cloned. Call it before any session is used.
      */
     public synchronized void followNodeName(ActiveConfiguration configurations) {
-        owners.follow(configurations, entries.names());
+        Set<String> keys = new HashSet<>(entries.names());
+        servers.all().forEach(session -> keys.add(session.key()));
+        owners.follow(configurations, keys);
     }
 
     /**
@@ -211,21 +211,100 @@ public final class SessionStore {
         legacyProtocols.put(key, negotiated == ProtocolVersion.V5 ? null : negotiated.name());
     }
 
-    /** The servers that {@link #recordServers} has recorded, as far as they are still configured. */
-    public List<ServerAddress> servers(LocalSubscription subscription) {
-        String stored = Objects.requireNonNullElse(servers.get(subscription.clientId()), "");
-        return Stream.of(stored.split(" "))
-                .flatMap(written -> subscription.source().servers().stream()
-                        .filter(server -> server.written().equals(written))
-                        .limit(1))
-                .toList();
+    public SessionServers servers() {
+        return servers;
     }
 
-    /** @param used the server of the session's last connection, followed by those at which it has left a session */
-    public void recordServers(LocalSubscription subscription, List<ServerAddress> used) {
-        boolean onlyPrimary = used.equals(List.of(subscription.source().broker()));
-        String text = used.stream().map(ServerAddress::written).collect(Collectors.joining(" "));
-        servers.put(subscription.clientId(), onlyPrimary ? null : text);
+    /**
+     * Records the server of a session's connection. A session that was left there may have filters of an earlier
+     * configuration, which join its entry so that they are unsubscribed.
+     */
+    public synchronized void setInUse(LocalSubscription subscription, String server) {
+        UndrainedSession resumed = servers.find(server, subscription.clientId());
+        SessionEntry entry = entries.get(subscription.clientId());
+        if (resumed != null && entry != null) {
+            put(subscription.clientId(), entry.adding(resumed.filters()));
+        }
+        servers.setInUse(subscription, server);
+    }
+
+    /** Removes an undrained session that has ended or is given up, and its entry if it was that of a former source. */
+    public synchronized void remove(UndrainedSession session) {
+        servers.remove(session);
+        if (session.server().equals(servers.lastServer(session.key()))) {
+            ended(session.key());
+        }
+    }
+
+    /**
+     * Follows an edit of a source's address. A client ID belongs to the source's name, so the session keeps it, and is
+     * left at the former address when it has connected to the new one.
+     *
+     * @param owner the bridge under whose name the sessions are stored
+     */
+    synchronized void followAddress(String owner, BrokerSettings source) {
+        for (String key : entries.keysOf(owner)) {
+            servers.migrate(key);
+            String name = servers.sourceName(key);
+            boolean isOfSource =
+                    name == null ? LocalSubscription.isDerived(key, owner, source) : name.equals(source.name());
+            SessionEntry entry = entries.get(key);
+            if (entry != null && isOfSource && isElsewhere(key, source)) {
+                servers.keepLastServer(key);
+                put(key, entry.movedTo(source.server()));
+            }
+        }
+    }
+
+    /** Follows an edit of {@code source}: the owner's sessions at other brokers are left to this one, to be drained. */
+    synchronized void leaveFormerSources(String owner, LocalSubscription successor) {
+        for (String key : entries.keysOf(owner)) {
+            if (isElsewhere(key, successor.source()) && !key.equals(successor.clientId())) {
+                servers.reassign(owner, successor.bridge());
+                assign(key, successor.bridge());
+                successors.put(key, successor.clientId());
+                servers.leave(key, Objects.requireNonNull(servers.lastServer(key)), UndrainedSession.UNDATED);
+                revoke(key, filters(key));
+            }
+        }
+    }
+
+    synchronized Optional<String> firstSessionOf(List<String> bridges) {
+        return bridges.stream()
+                .flatMap(bridge -> entries.keysOf(bridge).stream())
+                .filter(owners::isOurs)
+                .findFirst();
+    }
+
+    /**
+     * The session that a subscription at the listener has left at its former source; empty if it has none, or if no
+     * settings of this process have named that broker.
+     */
+    public synchronized Optional<LocalSubscription> formerSession(LocalSubscription listener) {
+        String key = listener.clientId();
+        SessionEntry entry = entries.get(key);
+        if (entry == null) {
+            return Optional.empty();
+        }
+        UndrainedSession session =
+                new UndrainedSession(entry.server(), key, entry.bridge(), filters(key), UndrainedSession.UNDATED);
+        return servers.settingsFor(session, listener)
+                .filter(broker -> broker.server().equals(entry.server()))
+                .map(broker -> new LocalSubscription(entry.bridge(), broker, listener.wanted(), key, null));
+    }
+
+    private boolean isElsewhere(String key, BrokerSettings source) {
+        return source.address() != null && !isAt(source.server(), key) && owners.isOurs(key);
+    }
+
+    /** The names under which the sessions are stored whose client IDs contain this part. */
+    public synchronized List<String> ownersOf(String part) {
+        return entries.keysContaining(part).stream()
+                .map(entries::get)
+                .filter(Objects::nonNull)
+                .map(SessionEntry::bridge)
+                .distinct()
+                .toList();
     }
 
     /**
@@ -262,7 +341,8 @@ public final class SessionStore {
      * session belongs to a renamed bridge, and could end it with its messages.
      */
     public synchronized boolean retrySave() {
-        return entries.retry();
+        boolean serversSaved = servers.retry();
+        return entries.retry() && serversSaved;
     }
 
     /** Completes when all earlier changes of this session's entry are durable or have failed. */
@@ -301,7 +381,11 @@ public final class SessionStore {
 
     /** Gives the sessions of one bridge at this server to another. */
     public synchronized void reassign(String from, String to, String server) {
-        clientIds(from, server).forEach(clientId -> assign(clientId, to));
+        List<String> keys = clientIds(from, server);
+        if (!keys.isEmpty()) {
+            servers.reassign(from, to);
+        }
+        keys.forEach(clientId -> assign(clientId, to));
     }
 
     private Optional<String> of(String bridge, String server) {
@@ -419,9 +503,14 @@ public final class SessionStore {
     public synchronized void ended(String clientId) {
         dropBaselines.remove(clientId);
         keptUpAtNanos.remove(clientId);
+        successors.remove(clientId);
+        SessionEntry entry = entries.get(clientId);
+        servers.ended(clientId, owners.isOurs(clientId));
         entries.put(clientId, null);
         legacyProtocols.put(clientId, null);
-        servers.put(clientId, null);
+        if (entry != null && entries.keysOf(entry.bridge()).isEmpty()) {
+            servers.giveUpAll(entry.bridge());
+        }
         owners.release(clientId);
         indexSharedSessions();
     }
@@ -437,6 +526,7 @@ public final class SessionStore {
         Set<String> used = new HashSet<>(clientIds);
         return entries.names().stream()
                 .filter(clientId -> !used.contains(clientId) && owners.isOurs(clientId))
+                .filter(clientId -> !used.contains(successors.get(clientId)))
                 .filter(clientId -> bridges.stream().noneMatch(bridge -> isOf(bridge, clientId)))
                 .filter(clientId -> isAt(server, clientId))
                 .sorted()

@@ -39,23 +39,59 @@ class SessionStoreTest {
     }
 
     @Test
-    void readsTheServersOfASessionInVersion1AsFarAsTheyAreConfigured() throws IOException {
-        BrokerSettings cloud = ConfigurationSources.hocon(
-                        "remotes.cloud { server = \"a:1883\", fallback_servers = [\"b:1883\"] }")
-                .load()
-                .broker("cloud");
+    void readsTheServersOfASessionAsRelease17WroteThem() throws IOException {
+        Files.writeString(dataDir.resolve("sessions"), """
+                #version=3
+                site=a\\:1883\\ndown\\n2 a/\\#
+                """);
         Files.writeString(dataDir.resolve("sessions.servers"), """
                 #version=1
-                site=b\\:1883 removed\\:1883
+                site=a\\:1883 b\\:1883
                 """);
         SessionStore store = new SessionStore(new DiskCatalog(dataDir), "sessions");
-        LocalSubscription down = subscription("a/#", Qos.EXACTLY_ONCE, ALONE);
-        down = new LocalSubscription(down.bridge(), cloud, down.wanted(), "site", null);
 
-        assertThat(store.servers(down)).containsExactly(cloud.servers().get(1));
+        LocalSubscription down = downFrom("server = \"a:1883\", fallback_servers = [\"b:1883\"]", store);
 
-        store.ended("site");
-        assertThat(store.servers(down)).isEmpty();
+        assertThat(store.servers().lastServer("site")).isEqualTo("a:1883");
+        assertThat(store.servers().undrainedOf(down))
+                .containsExactly(
+                        new UndrainedSession("b:1883", "site", "down", List.of("a/#"), UndrainedSession.UNDATED));
+    }
+
+    @Test
+    void readsUndrainedSessionsClustersAndSourcesInVersion1() throws IOException {
+        Files.writeString(dataDir.resolve("sessions"), """
+                #version=3
+                site=a\\:1883\\ndown\\n2 a/\\#
+                """);
+        Files.writeString(dataDir.resolve("sessions.undrained"), """
+                #version=1
+                b\\:1883\\ site=1800000000000\\nb\\:1883\\ndown\\n? old/\\#
+                """);
+        Files.writeString(dataDir.resolve("sessions.clusters"), """
+                #version=1
+                a\\:1883\\ c\\:1883=true
+                """);
+        Files.writeString(dataDir.resolve("sessions.sources"), """
+                #version=1
+                site=cloud
+                """);
+        SessionStore store = new SessionStore(new DiskCatalog(dataDir), "sessions");
+
+        LocalSubscription down = downFrom("server = \"new:1883\"", store);
+
+        assertThat(down.clientId()).isEqualTo("site");
+        assertThat(store.servers().lastServer("site")).isEqualTo("a:1883");
+        assertThat(store.servers().shareSessions("c:1883", "a:1883")).isTrue();
+        assertThat(store.servers().undrainedOf(down))
+                .containsExactly(new UndrainedSession("b:1883", "site", "down", List.of("old/#"), 1_800_000_000_000L));
+    }
+
+    private static LocalSubscription downFrom(String remote, SessionStore store) {
+        BrokerSettings cloud = ConfigurationSources.hocon("remotes.cloud { " + remote + " }")
+                .load()
+                .broker("cloud");
+        return LocalSubscription.of("down", null, cloud, Selection.of(new TopicFilter("a/#")), ALONE, store);
     }
 
     @Test

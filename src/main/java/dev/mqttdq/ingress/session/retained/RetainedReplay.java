@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress.session;
+package dev.mqttdq.ingress.session.retained;
 
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.ingress.session.stored.LocalSubscription;
@@ -37,7 +37,7 @@ public final class RetainedReplay {
 
     private static final int SEND_NO_RETAINED = 2;
 
-    /** How a bridge restores retained messages. Called on the connection's thread, except for {@link #restores}. */
+    /** How a bridge restores retained messages. Called on the connection's thread, except for the questions about a filter. */
     public interface Policy {
 
         Policy NONE = new Policy() {
@@ -52,8 +52,13 @@ public final class RetainedReplay {
             }
         };
 
-        /** Whether the filter's retained messages are replayed on request, and so not when it is subscribed. */
+        /** Whether the filter's retained messages are replayed after each connect, and so not when it is subscribed. */
         boolean restores(TopicFilter filter);
+
+        /** Whether a request replays the filter's retained messages. */
+        default boolean replays(TopicFilter filter) {
+            return restores(filter);
+        }
 
         /** Sees each message before it is stored. Returns false for a copy that is not needed. */
         boolean admit(ApplicationMessage message, boolean copy);
@@ -79,7 +84,7 @@ public final class RetainedReplay {
     private volatile boolean liveRetainedSeen;
 
     /** @param mark whether to use the special identifier, if the broker supports it */
-    RetainedReplay(
+    public RetainedReplay(
             Request request,
             SubscribingConnection connection,
             Connack connack,
@@ -99,7 +104,7 @@ public final class RetainedReplay {
      *
      * @param identifier the filter's usual identifier; 0 for none
      */
-    void subscribe(LocalSubscription subscription, TopicFilter filter, int identifier) {
+    public void subscribe(LocalSubscription subscription, TopicFilter filter, int identifier) {
         Consumer<Suback> result = suback -> {
             if (suback.refusal() != null) {
                 // The filter may have kept the special identifier, which then marks live messages too.
@@ -126,14 +131,14 @@ public final class RetainedReplay {
         }
     }
 
-    boolean isUnansweredOn(@Nullable SubscribingConnection current) {
+    public boolean isUnansweredOn(@Nullable SubscribingConnection current) {
         return current == connection && unanswered.get() > 0;
     }
 
     /**
      * Whether the second SUBSCRIBE may have cancelled the replay. A broker without retained messages looks the same.
      */
-    boolean mayBeCancelledOn(@Nullable SubscribingConnection current) {
+    public boolean mayBeCancelledOn(@Nullable SubscribingConnection current) {
         return current == connection && !identifiers.isEmpty() && !failed && awaitsCopy;
     }
 
@@ -141,12 +146,12 @@ public final class RetainedReplay {
      * Stops waiting for a copy, so that the replay is not repeated. Call it when the connection or the session's phase
      * has changed.
      */
-    void abandon() {
+    public void abandon() {
         awaitsCopy = false;
     }
 
     /** Whether the broker has gained a retained message since this request. */
-    boolean hasSeenLiveRetained() {
+    public boolean hasSeenLiveRetained() {
         return liveRetainedSeen;
     }
 

@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress.session;
+package dev.mqttdq.ingress.session.retained;
 
 import dev.mqttdq.mqtt.SubscribingConnection;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +18,8 @@ public final class RetainedMessages {
     private volatile RetainedReplay.Policy policy = RetainedReplay.Policy.NONE;
     private volatile @Nullable RetainedReplay replay;
     private volatile @Nullable SubscribingConnection skippedOn;
+    private volatile boolean wantedInNewSession;
     private Epoch epoch = new Epoch(0, 0);
-
-    RetainedMessages() {}
 
     public RetainedReplay.Policy policy() {
         return policy;
@@ -30,12 +29,21 @@ public final class RetainedMessages {
         this.policy = policy;
     }
 
+    /** Whether a new session requests the retained messages, although {@code retain_handling} is not written. */
+    public boolean areWantedInNewSession() {
+        return wantedInNewSession;
+    }
+
+    public void setWantedInNewSession(boolean wanted) {
+        wantedInNewSession = wanted;
+    }
+
     /** The last requested replay; null if there was none. */
     public @Nullable RetainedReplay replay() {
         return replay;
     }
 
-    void replayBegins(RetainedReplay requested) {
+    public void replayBegins(RetainedReplay requested) {
         replay = requested;
         skippedOn = null;
     }
@@ -44,7 +52,7 @@ public final class RetainedMessages {
      * Skips the messages with the retain flag on this connection. That replaces the option Retain Handling with MQTT
      * 3.1.1, which sets the flag on exactly the retained messages that a SUBSCRIBE replays.
      */
-    void skipOn(SubscribingConnection connection) {
+    public void skipOn(SubscribingConnection connection) {
         skippedOn = connection;
     }
 
@@ -57,7 +65,7 @@ public final class RetainedMessages {
         return epoch;
     }
 
-    void subscriptionsChanged(boolean resumed) {
+    public void subscriptionsChanged(boolean resumed) {
         epoch = new Epoch(epoch.number() + 1, epoch.newSessions() + (resumed ? 0 : 1));
     }
 }

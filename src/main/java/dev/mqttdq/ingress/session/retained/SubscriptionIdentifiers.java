@@ -1,4 +1,4 @@
-package dev.mqttdq.ingress.session;
+package dev.mqttdq.ingress.session.retained;
 
 import dev.mqttdq.message.TopicFilter;
 

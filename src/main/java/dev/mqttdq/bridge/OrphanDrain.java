@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * has left, and then ends the session. They are kept because the removal may be a rename whose {@code renamed_from} is
  * added later. The drain starts when it is created, and leaves the queue open.
  */
-final class SessionDrain {
+final class OrphanDrain {
 
     private final String clientId;
     private final SerialLoop loop;
     private final InboundFlow flow;
     private @Nullable Unbatcher unbatcher;
 
-    SessionDrain(LocalSubscription session, BridgePartitions orphan, Lease lease, BridgeContext context) {
+    OrphanDrain(LocalSubscription session, BridgePartitions orphan, Lease lease, BridgeContext context) {
         clientId = session.clientId();
         String name = session.bridge();
         List<PartitionQueue> partitions = orphan.present();
