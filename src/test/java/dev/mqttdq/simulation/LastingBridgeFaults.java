@@ -2,6 +2,7 @@ package dev.mqttdq.simulation;
 
 import dev.mqttdq.message.OrderKey;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -27,7 +28,9 @@ final class LastingBridgeFaults {
                 new FlappingLink(),
                 new RefusedTopic(true),
                 new RefusedTopic(false),
+                new ManyDeniedTopics(),
                 new MissingSubscriber(),
+                new RepeatedRestarts(),
                 new PoisonOnEveryTopic(),
                 new OversizedBatch(),
                 new BrokerDown(world.remote),
@@ -123,6 +126,130 @@ final class LastingBridgeFaults {
         @Override
         public void end() {
             refuse(topic -> false);
+        }
+    }
+
+    /** The remote denies more topics than the budget for lasting retries can pay for. */
+    private final class ManyDeniedTopics implements LastingFault {
+
+        private static final String PREFIX = "denied/";
+        private static final int TOPICS = 100;
+
+        /** The first attempt, and the retries that need no budget. */
+        private static final int FREE_ATTEMPTS = 4;
+
+        /** What the budget of one connection allows for such messages within this phase. */
+        private static final int LASTING_RETRIES = 40;
+
+        private final List<Message> denied = new ArrayList<>();
+
+        @Override
+        public Reach.Event event() {
+            return Reach.Event.LASTING_MANY_DENIED_TOPICS;
+        }
+
+        /** With a window of one, the first attempts alone would take most of the phase. */
+        @Override
+        public boolean applies() {
+            int receiveMaximum = scenario.configuration(Scenario.MAIN_HOST)
+                    .remotes()
+                    .get("r")
+                    .receiveMaximum();
+            return !scenario.route(BRIDGE).batched()
+                    && scenario.bridge(BRIDGE).maxInflight() != 1
+                    && receiveMaximum > 1;
+        }
+
+        @Override
+        public boolean combinesWith(LastingFault other) {
+            return false;
+        }
+
+        @Override
+        public void begin(Duration length) {
+            world.ledger.faults.begins(Fault.DENIED_TOPIC, length);
+            remote.denies = topic -> topic.contains(PREFIX);
+            for (int i = 0; i < TOPICS; i++) {
+                String topic = PREFIX + i + Faults.DENIED_SUFFIX;
+                world.scheduler.after(
+                        Duration.ofMillis(100L * (i + 1)),
+                        () -> denied.add(world.publish(BRIDGE, topic, 1, 1_000, false)));
+            }
+        }
+
+        @Override
+        public Duration holds(Message message) {
+            return Duration.ZERO;
+        }
+
+        @Override
+        public void end() {
+            remote.denies = topic -> false;
+            int rejections =
+                    denied.stream().mapToInt(message -> message.rejections).sum();
+            int allowed = TOPICS * FREE_ATTEMPTS + scenario.bridge(BRIDGE).poolSize() * LASTING_RETRIES;
+            world.ledger.require(rejections <= allowed, "%d denied topics were sent %d times", TOPICS, rejections);
+        }
+    }
+
+    /** The remote restarts again and again with its sessions, and its subscriber is a little late each time. */
+    private final class RepeatedRestarts implements LastingFault {
+
+        private static final Duration DOWN = Duration.ofSeconds(5);
+
+        private boolean ended;
+
+        @Override
+        public Reach.Event event() {
+            return Reach.Event.LASTING_REPEATED_RESTARTS;
+        }
+
+        @Override
+        public boolean applies() {
+            return scenario.route(BRIDGE).hasLateSubscriber() && !extraTime().isZero();
+        }
+
+        @Override
+        public boolean combinesWith(LastingFault other) {
+            return false;
+        }
+
+        /** The restarts must continue beyond the end of the first wait. */
+        @Override
+        public Duration extraTime() {
+            return scenario.bridge(BRIDGE).effectiveSubscriberWait();
+        }
+
+        @Override
+        public void begin(Duration length) {
+            world.ledger.faults.begins(Fault.OUTAGE, length);
+            world.ledger.subscriberWaits.setReliable(BRIDGE);
+            scheduleRestart();
+        }
+
+        private void scheduleRestart() {
+            world.scheduler.after(Duration.ofSeconds(35 + world.random.nextInt(20)), () -> {
+                if (!ended) {
+                    setLinks(Link.State.REFUSING);
+                    world.scheduler.after(DOWN, () -> setLinks(Link.State.UP));
+                    scheduleRestart();
+                }
+            });
+        }
+
+        private void setLinks(Link.State state) {
+            linksTo(world.remote).forEach(link -> link.setState(state));
+        }
+
+        @Override
+        public Duration holds(Message message) {
+            return Duration.ZERO;
+        }
+
+        @Override
+        public void end() {
+            ended = true;
+            world.ledger.subscriberWaits.setReliable(null);
         }
     }
 

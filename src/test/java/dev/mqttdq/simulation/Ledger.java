@@ -59,6 +59,7 @@ final class Ledger {
 
     final Reach reach = new Reach();
     final FaultHistory faults;
+    final SubscriberWaits subscriberWaits;
     final RetryLimits retryLimits = new RetryLimits();
 
     private final Scheduler scheduler;
@@ -119,6 +120,7 @@ final class Ledger {
         this.trace = trace;
         this.routes = routes;
         faults = new FaultHistory(scheduler);
+        subscriberWaits = new SubscriberWaits(scheduler, faults);
         duplicates = new Duplicates(scheduler, reach);
     }
 
@@ -285,14 +287,13 @@ final class Ledger {
         return routes.apply(message.route).hasLateSubscriber() && !message.isRetained() && !faults.isEmpty();
     }
 
-    /** The bridge retries it during {@code subscriber_wait_s}, and otherwise counts it as delivered. */
-    void reachedNoSubscriber(Message message, BooleanSupplier isPublisherConnected) {
+    /** The bridge retries it during {@code subscriber_wait_s}, so it stays pending until it is settled. */
+    void reachedNoSubscriber(Message message, long connectedAt, BooleanSupplier isPublisherConnected) {
         waitingPublishers.put(message.topic, isPublisherConnected);
         reach.occurred(Event.NO_SUBSCRIBER);
         message.handedOver = true;
-        message.excuse("the remote had no subscriber");
+        subscriberWaits.unheard(message, connectedAt);
         noSubscriberAt.put(message.topic, scheduler.nanoTime());
-        ordering.mayBeLate(message, "its subscriber appeared while later messages were in flight");
     }
 
     /** Whether a publish to one of these topics has found no subscriber since then. */
@@ -598,6 +599,10 @@ final class Ledger {
                 message.mayLackCopy = "a limit may have dropped it before its acknowledgement";
             }
         }
+        boolean reachedNobody = message.unheard && message.deliveries == 0;
+        if (reachedNobody && message.excuse == null) {
+            message.excuse = whyUnheardIsGivenUp(message, route, log);
+        }
         if (message.excuse != null && !message.excuse.equals("is a dead letter")) {
             reach.exempt(Invariant.NO_LOSS, message.excuse);
             return;
@@ -609,9 +614,19 @@ final class Ledger {
                 && route.receipts()
                 && message.receptions == 0
                 && (replaced || isTooOld(message, route) || isOverflowing(route, log));
-        if ((!delivered || mayBeDropped) && message.excuse == null) {
+        if ((!delivered || reachedNobody || mayBeDropped) && message.excuse == null) {
             requireCauseOfDrop(message, route, log);
         }
+    }
+
+    private @Nullable String whyUnheardIsGivenUp(Message message, Route route, PartitionLog log) {
+        if (hasFailed(message, route)) {
+            return "it had no subscriber at its last allowed attempt";
+        }
+        if (route.ordersAllTopics() && log.totals().diskShare() > 0.9 * route.maxBytes()) {
+            return "it had no subscriber, and its only partition was nearly full";
+        }
+        return subscriberWaits.whyGivenUp(message, route, messages.subList(message.id + 1, messages.size()));
     }
 
     private void requireCauseOfDrop(Message message, Route route, PartitionLog log) {
@@ -725,6 +740,7 @@ final class Ledger {
         explained(message.route);
         lastDeliveryAt.put(message.route, scheduler.nanoTime());
         deadLettersInARow.remove(message.route);
+        subscriberWaits.heard(message);
         Message previous = lastDelivered.put(message.topic, message);
         if (route.liveFirst() && message.deliveries == 0 && previous != null && previous.id > message.id) {
             reach.occurred(Event.LIVE_FIRST);
@@ -739,10 +755,27 @@ final class Ledger {
             if (route.queue() && message.writes > 1 && isTooOld(message, route)) {
                 ordering.mayBeLate(message, "its first copy expired, and the source sent it again");
             }
-            Message newer = ordering.firstDelivery(message);
-            require(newer == null, "%s was delivered after %s", message, newer);
+            Message newer = ordering.firstDelivery(message, whyReturned(message));
+            require(newer == null, "%s was delivered after %s; its excuse: %s", message, newer, message.excuse);
         }
         message.deliveries++;
+    }
+
+    /** An excuse for a loss waives the order only if the message was indeed gone, and something has brought it back. */
+    private @Nullable String whyReturned(Message message) {
+        if (message.excuse == null) {
+            return null;
+        }
+        if (DISABLED.equals(message.excuse)) {
+            return DISABLED;
+        }
+        if (message.writes > 1 || message.receiverWrites > 1) {
+            return "one copy was given up or lost, and it was stored again";
+        }
+        if (duplicates.maySettlementBeUndone(message)) {
+            return "it was given up, and a fault undid that";
+        }
+        return message.batchDelayed ? "it was given up while its batch was delayed" : null;
     }
 
     /**
@@ -900,7 +933,19 @@ final class Ledger {
         if (last.inDelayedBatch) {
             return "a delayed batch without receipts overwrote it";
         }
-        return ordering.isExempt(last) ? "a message that may be late overwrote it" : null;
+        boolean mayBeLate = ordering.isExempt(last) && !isRetainedByRetry(last, current);
+        return mayBeLate ? "a message that may be late overwrote it" : null;
+    }
+
+    /** A rejected message may arrive late, but without its retain flag, unless its bridge was created anew. */
+    private boolean isRetainedByRetry(Message late, Message current) {
+        Route route = routes.apply(late.route);
+        if (route.batched() || late.rejections == 0 || late.writes > 1) {
+            return false;
+        }
+        boolean sameBridge = late.firstSentAt > runningSince.getOrDefault(route.host(), Long.MAX_VALUE)
+                && !faults.ever(Set.of(Fault.RENAME, Fault.REMOVE, Fault.DISABLE, Fault.LEASE_LOSS)::contains);
+        return sameBridge && current.retainedAtDestination && late.equals(lastRetained.get(late.topic));
     }
 
     int size() {

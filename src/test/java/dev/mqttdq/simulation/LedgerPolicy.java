@@ -131,7 +131,10 @@ final class LedgerPolicy implements BrokerPolicy {
                 ledger.rejected(message);
             }
             if (verdict.equals(Verdict.NO_SUBSCRIBERS)) {
-                ledger.reachedNoSubscriber(message, () -> isConnected(connection.broker, connection.clientId));
+                ledger.reachedNoSubscriber(
+                        message,
+                        connectedAt.get(connection),
+                        () -> isConnected(connection.broker, connection.clientId));
             }
             if (!connection.transport.reachesClient()) {
                 List<Message> lost = lostRejections.computeIfAbsent(connection, any -> new ArrayList<>());

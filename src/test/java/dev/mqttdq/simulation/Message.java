@@ -59,6 +59,9 @@ final class Message {
     /** Whether a broker has closed the connection on it, or lost its batch. */
     boolean hungUp;
 
+    /** It has reached the destination while that had no subscriber. */
+    boolean unheard;
+
     int rejections;
     int replays;
 

@@ -45,22 +45,25 @@ final class Ordering {
         return exemptions.containsKey(message);
     }
 
-    /** Returns the newer message that has overtaken this one without a documented cause, if any. */
+    /**
+     * Returns the newer message that has overtaken this one without a documented cause, if any.
+     *
+     * @param returnedBy what has brought the message back after it was given up; null if nothing has
+     */
     @Nullable
-    Message firstDelivery(Message message) {
+    Message firstDelivery(Message message, @Nullable String returnedBy) {
         Deque<Message> queue = waiting.get(message.topic);
         queue.remove(message);
         for (Message older :
                 queue.stream().takeWhile(one -> one.id < message.id).toList()) {
             if (older.rejectedAt > 0 && message.firstSentAt <= older.rejectedAt + REJECTION_IN_TRANSIT) {
                 mayBeLate(older, "was rejected while newer messages were in flight");
-
             } else {
                 overtakenBy.put(older, message);
                 queue.remove(older);
             }
         }
-        String exemption = message.excuse == null ? exemptions.get(message) : message.excuse;
+        String exemption = exemptions.getOrDefault(message, returnedBy);
         if (exemption != null) {
             reach.exempt(Invariant.IN_ORDER, exemption);
             return null;

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * @param repeatsRetained whether retained messages are forwarded again at a subscribe
  * @param ordered false for a queue with several consumers
  * @param liveFirst whether new messages may overtake the backlog of their topic, unless they are retained
+ * @param ordersAllTopics whether it has one partition
  * @param hasLateSubscriber whether its destination has no subscriber just after a reconnect
+ * @param subscriberWait for how long it waits for that subscriber
+ * @param waitsForAllTopics whether that wait also covers the topics that have had no subscriber yet
  * @param host where its bridge or queue runs
  * @param receiver the bridge that unpacks its batches, on a host of the same name; null if it sends none
  */
@@ -38,7 +41,10 @@ record Route(
         boolean ordered,
         boolean liveFirst,
         boolean receipts,
+        boolean ordersAllTopics,
         boolean hasLateSubscriber,
+        Duration subscriberWait,
+        boolean waitsForAllTopics,
         String host,
         @Nullable String receiver) {
 
@@ -63,7 +69,10 @@ record Route(
                 true,
                 bridge.liveFirst(),
                 bridge.batch().receipts(),
+                bridge.bufferPoolSize() == 1,
                 !bridge.subscriberWait().isZero() && receiver == null,
+                bridge.effectiveSubscriberWait(),
+                !bridge.hasAutoSubscriberWait(),
                 host,
                 receiver);
     }
@@ -83,6 +92,9 @@ record Route(
                 consumers == 1 || queue.hasGroups(),
                 false,
                 false,
+                false,
+                false,
+                Duration.ZERO,
                 false,
                 Scenario.MAIN_HOST,
                 null);
