@@ -132,9 +132,7 @@ final class LedgerPolicy implements BrokerPolicy {
             }
             if (verdict.equals(Verdict.NO_SUBSCRIBERS)) {
                 ledger.reachedNoSubscriber(
-                        message,
-                        connectedAt.get(connection),
-                        () -> isConnected(connection.broker, connection.clientId));
+                        message, firstOpenAt(connection), () -> isConnected(connection.broker, connection.clientId));
             }
             if (!connection.transport.reachesClient()) {
                 List<Message> lost = lostRejections.computeIfAbsent(connection, any -> new ArrayList<>());
@@ -151,6 +149,15 @@ final class LedgerPolicy implements BrokerPolicy {
             message.contents.forEach(ledger::rejected);
             ledger.batchReordered(message);
         }
+    }
+
+    /** A connector may have moved here from a shared connection that is still open, which begins no new wait. */
+    private long firstOpenAt(ModelConnection connection) {
+        String bridgePrefix = connection.clientId.replaceFirst("\\d+$", "");
+        return connection.broker.sessions.values().stream()
+                .filter(session -> session.connection != null && session.clientId.startsWith(bridgePrefix))
+                .mapToLong(session -> connectedAt.get(session.connection))
+                .reduce(connectedAt.get(connection), Math::min);
     }
 
     private static boolean isConnected(ModelBroker broker, String clientId) {
