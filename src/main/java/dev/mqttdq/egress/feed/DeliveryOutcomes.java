@@ -39,6 +39,7 @@ public final class DeliveryOutcomes {
         if (hasArrivalField != null) {
             context.sending().arrivalFields().accept(stored.message(), hasArrivalField);
         }
+        // Count a message that live_first has sent before the older ones of the backlog.
         if (feed.isAheadOfHistory(stored)) {
             context.sending().sentFirst().increment();
         }

@@ -32,10 +32,20 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
     private final IntConsumer released;
     private final Arrivals arrivals;
     private final ReadPacer pacer = new ReadPacer();
+
+    /** Whether the {@link ReadPacer} has asked for a short pause. */
     private boolean paused;
+
+    /** Whether a planned close has stopped reading. */
     private boolean stopped;
+
+    /** Whether it reads only to notice the broker's close. That overrides all backpressure. */
     private boolean closing;
+
+    /** Whether any message has been passed to the listener on this connection. */
     private boolean hasDelivered;
+
+    /** Whether the read that is in progress has brought messages. */
     private volatile boolean batchOpen;
 
     InboundHandler(
@@ -163,6 +173,7 @@ final class InboundHandler extends SimpleChannelInboundHandler<Object> implement
 
     private void updateAutoRead() {
         if (!isBudgetExhausted()) {
+            // The receive budget has room again, so the last large packet no longer needs its extra memory.
             loans.stored();
         }
         channel.config().setAutoRead(closing || (!paused && !appliesBackpressure()));

@@ -63,7 +63,11 @@ record StampCorrections(List<Shift> shifts) {
                 shifts.stream().filter(shift -> shift.millis > 0).toList());
     }
 
-    /** Removes the time from {@code stopped} to {@code started} from the age of the stamps since {@code firstStamp}. */
+    /**
+     * Removes the time from {@code stopped} to {@code started} from the age of the stamps since {@code firstStamp}. A
+     * shift has no lower bound, so a second, opposite one cancels it for the earlier stamps. With a downtime from 100
+     * to 130 and a first stamp of 50, the stamp 90 becomes 120, and 40 stays 40.
+     */
     StampCorrections withoutDowntime(long firstStamp, long stopped, long started) {
         return plus(started, started - stopped).plus(firstStamp, stopped - started);
     }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a crash, each partition reads its entries from the {@link LeftoverJournal} in place, so opening writes
  * nothing and depends on no other partition. The file is deleted when all have released it. Until then, there is no new
- * shared journal. Thread-safe.
+ * shared journal. A partition <i>pins</i> a journal while that file has the only copy of some of its entries.
+ * Thread-safe.
  */
 public final class SharedJournals {
 

@@ -26,6 +26,7 @@ final class LogRecovery {
     int replayedEntries;
 
     LogRecovery(EntryLog entries) {
+        // Write an empty entry first. Its offset shows where the log ends, and so how far the replay must read.
         LogEntry claim = StoreFutures.await(entries.write(LogEntry.Type.CLAIM, new byte[0]));
         long start = claim.from() == 0 ? 0 : entries.startOffset();
         LogEntry checkpoint = lastCheckpoint(entries, start, claim.from());
