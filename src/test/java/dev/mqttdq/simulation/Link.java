@@ -115,6 +115,7 @@ final class Link {
         private boolean reachesClient = true;
         private long stalledUntilNanos;
         private long busyUntilNanos;
+        private long lastArrivalNanos;
 
         private Connection(Endpoint client) {
             this.client = client;
@@ -177,7 +178,9 @@ final class Link {
 
         private void toClient(Runnable arrival) {
             busyUntilNanos = Math.max(busyUntilNanos, scheduler.nanoTime()) + timePerPacket.toNanos();
-            scheduler.after(delay().plusNanos(busyUntilNanos - scheduler.nanoTime()), () -> {
+            // TCP keeps the order, also of packets that have waited for different times when a stall ends.
+            lastArrivalNanos = Math.max(lastArrivalNanos, busyUntilNanos + delay().toNanos());
+            scheduler.after(Duration.ofNanos(lastArrivalNanos - scheduler.nanoTime()), () -> {
                 if (reachesClient) {
                     arrival.run();
                 }
