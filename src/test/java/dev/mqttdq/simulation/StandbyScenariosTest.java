@@ -278,6 +278,22 @@ class StandbyScenariosTest {
     }
 
     @Test
+    void aCheckThatTakesOverAClustersSessionLeadsToTheReturn() {
+        startAndFailOver(true, EXACT_ID);
+        boat.setLink(REFUSING);
+        primary.link.timePerPacket = Duration.ofMillis(50);
+        standby.commands(100);
+        String reading = boat.reading();
+        primary.setState(UP);
+        boat.run(5);
+
+        boat.setLink(UP);
+        boat.run(60);
+
+        assertThat(primary.readings).as("%s", boat.site.trace).containsExactly(reading);
+    }
+
+    @Test
     void aPrimaryThatRestartsIsNotLeft() {
         create(false);
         boat.start("");

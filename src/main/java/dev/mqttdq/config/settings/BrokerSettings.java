@@ -253,8 +253,8 @@ public record BrokerSettings(
      * How the network path to a broker is used.
      *
      * @param fallbackServers Up to 16 standby servers, in order of preference, each written like {@code server}. They
-     *     get the same credentials and TLS settings. All publishing and subscribing moves to one if {@code server} fails
-     *     while the link works.
+     *     get the same credentials and TLS settings. All publishing and subscribing moves to one if {@code server}
+     *     fails while the link works.
      * @param primaryRetry While a fallback server is in use, check {@code server} at this interval in seconds, and
      *     return to it when it responds. A failed {@code server} also gets this long to restart, up to 30 s, before the
      *     switch. 0: switch at once, and stay until the fallback server fails.

@@ -64,6 +64,9 @@ final class ServerCheck {
     private int responses;
     private boolean ended;
 
+    /** Whether the last attempt has the client ID of a bridge, and not that of a check. */
+    private boolean usesOwnId;
+
     /**
      * @param user the settings of a connection or attempt at the current server
      * @param number counts the checks, which vary the server's address
@@ -105,6 +108,11 @@ final class ServerCheck {
     void tryPrimary(Runnable works, Runnable fails) {
         ServerAddress primary = settings.broker().broker();
         Consumer<BrokerConnection> accepted = connection -> {
+            if (usesOwnId) {
+                // In a cluster, this connection has displaced the bridge's, which would soon displace it in turn.
+                endWith(works);
+                return;
+            }
             request(connection, () -> endWith(works));
             ioThread.schedule(settings.broker().connectTimeout(), () -> {
                 if (!ended) {
@@ -270,6 +278,7 @@ final class ServerCheck {
         }
 
         void start(ConnectionSettings target) {
+            usesOwnId = target.clientId().equals(settings.clientId());
             BrokerWatch watch = ioThread.watch(target.broker());
             if (lease.problem() != null || watch.loginLimit().isChecking()) {
                 cancel();

@@ -713,7 +713,10 @@ public final class SupervisedConnection {
     private void reportFailure(ConnectionSettings failed, RemoteException reason) {
         BrokerWatch broker = ioThread.watch(failed.broker());
         boolean servesOthers = reason.isRefusedConnect() && broker.throttle().hasConnection(failed.server());
-        if (failed.broker().servers().size() > 1 && !servesOthers) {
+        // The server has accepted a connection that was taken over, possibly by the check of another node.
+        boolean wasTakenOver =
+                reason.disconnect() != null && reason.disconnect().mayBeTakeover();
+        if (failed.broker().servers().size() > 1 && !servesOthers && !wasTakenOver) {
             broker.failover().attemptFailed(failed, reason, lease);
         }
     }

@@ -37,7 +37,7 @@ public final class RetainedReplay {
 
     private static final int SEND_NO_RETAINED = 2;
 
-    /** How a bridge restores retained messages. Called on the connection's thread, except for the questions about a filter. */
+    /** How a bridge restores retained messages. {@link #admit} is called on the connection's thread. */
     public interface Policy {
 
         Policy NONE = new Policy() {
