@@ -7,6 +7,7 @@ import dev.mqttdq.config.value.SitePlaceholders;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -20,9 +21,10 @@ import org.slf4j.LoggerFactory;
  * Merges the queues that one configuration declares into the existing ones. Used once, by one thread.
  *
  * <p>A declared queue that is removed from the configuration stays as an API-created one, so that omitting a line
- * deletes no messages. A queue that another names in {@code renamed_from} continues under the new name. An API-created
- * queue that is declared later becomes a declared one. If the configuration has another filter or last-value flag than
- * the existing queue of that name, the queue stays unchanged, and {@link #conflicts} reports it.
+ * deletes no messages. A queue that another names in {@code renamed_from} continues under the new name, and gets its
+ * old one back if the earlier configuration is restored. An API-created queue that is declared later becomes a declared
+ * one. If the configuration has another filter or last-value flag than the existing queue of that name, the queue stays
+ * unchanged, and {@link #conflicts} reports it.
  *
  * <p>As an exception, a filter that is declared with {@link SitePlaceholders} does change when the site is renamed or
  * copied, so that it contains the site's new name or ID.
@@ -54,6 +56,8 @@ final class DeclarationMerge {
             String former = wanted.renamedFrom();
             if (former != null && queues.containsKey(former) && !queues.containsKey(name)) {
                 QueueRegistry.renamed(queues, former, name);
+            } else if (!queues.containsKey(name)) {
+                findRenamed(queues, wanted).ifPresent(renamed -> QueueRegistry.renamed(queues, renamed, name));
             }
         });
         queues.replaceAll((name, queue) ->
@@ -69,6 +73,19 @@ final class DeclarationMerge {
             }
         });
         return queues;
+    }
+
+    /** The queue whose rename this configuration takes back, by declaring its former name in place of its new one. */
+    private Optional<String> findRenamed(SortedMap<String, QueueDefinition> queues, MessageQueueSettings wanted) {
+        return queues.values().stream()
+                .filter(queue -> queue.declared()
+                        && wanted.name().equals(queue.settings().renamedFrom()))
+                .filter(queue -> queue.settings().topicFilter().equals(wanted.topicFilter()))
+                .map(QueueDefinition::name)
+                .filter(name -> !settings.declared().containsKey(name))
+                .filter(name ->
+                        settings.declared().values().stream().noneMatch(other -> name.equals(other.renamedFrom())))
+                .findFirst();
     }
 
     private static QueueDefinition undeclared(QueueDefinition queue) {

@@ -256,6 +256,15 @@ class QueueRegistryTest {
     }
 
     @Test
+    void restoringTheEarlierDeclarationTakesARenameBack() {
+        open(configured(DEFAULTS, queue("a", "t")));
+        open(configured(DEFAULTS, queue("b", "t", "renamed_from", "a")));
+
+        assertThat(open(configured(DEFAULTS, queue("a", "t"))).all())
+                .containsExactly(new QueueDefinition(queue("a", "t"), "id-1", true));
+    }
+
+    @Test
     void aDeclarationDoesNotChangeFilterAndFlagOfAQueueThatExists() {
         Registries.create(open(), queue("a", "t"));
 
