@@ -344,7 +344,7 @@ final class SimulatedService implements ActiveConfiguration {
 
     private static boolean addsUp(QueueStats queue) {
         long removed = queue.dropped() + queue.expired() + queue.replaced() + queue.deleted() + queue.exported();
-        return queue.enqueued() == queue.acked() + removed + queue.messages();
+        return queue.enqueued() == queue.acked() + queue.resent() + removed + queue.messages();
     }
 
     /** The current bridge of this name, or the queue; null if there is none. */
