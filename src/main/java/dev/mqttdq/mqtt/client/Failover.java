@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +72,7 @@ final class Failover {
     private volatile Activity activity = Activity.IDLE;
 
     /** How often the primary server has accepted connections and then not served them, since it last did. */
-    private volatile int failedReturns;
+    private final AtomicInteger failedReturns = new AtomicInteger();
 
     /** The last failure of each server, until it accepts a connection or the primary is in use and works. */
     private final Map<ServerAddress, String> failures = new ConcurrentHashMap<>();
@@ -138,13 +139,13 @@ final class Failover {
 
     /** A connection with these settings has carried a message. Called for each one, so it is usually a no-op. */
     void progressed(ConnectionSettings connection) {
-        if (activity == Activity.WATCHING_STALL || (failedReturns > 0 && fallback == null)) {
+        if (activity == Activity.WATCHING_STALL || (failedReturns.get() > 0 && fallback == null)) {
             ioThread.execute(() -> {
                 if (isCurrent(connection) && activity == Activity.WATCHING_STALL) {
                     stop();
                 }
                 if (connection.server().equals(connection.broker().broker())) {
-                    failedReturns = 0;
+                    failedReturns.set(0);
                 }
             });
         }
@@ -159,7 +160,7 @@ final class Failover {
             // The connections have logged this one.
             failures.put(attempt.server(), describe(attempt.server(), cause));
             // A primary that has failed after a return gets no extra check.
-            hadOutage = failedReturns == 0;
+            hadOutage = failedReturns.get() == 0;
             if (activity == Activity.CHECKING_PRIMARY || activity == Activity.WATCHING_STALL) {
                 stop();
             }
@@ -217,7 +218,7 @@ final class Failover {
     /** Leaves a server that may still accept connections, and so would pass the check for a return. */
     private void leave(ConnectionSettings connection, ServerAddress next, RemoteException cause) {
         if (!usesFallback(connection.broker())) {
-            failedReturns++;
+            failedReturns.incrementAndGet();
         }
         failOver(connection, next, cause);
     }
@@ -258,7 +259,7 @@ final class Failover {
 
     private void choose(BrokerSettings broker, ServerAddress server) {
         // The first failure is not that of a return, so the doubling starts with the second.
-        int doublings = Math.min(Math.max(0, failedReturns - 1), MAX_DOUBLINGS);
+        int doublings = Math.min(Math.max(0, failedReturns.get() - 1), MAX_DOUBLINGS);
         Duration configured = broker.link().primaryRetry();
         Duration doubled = Collections.min(List.of(configured.multipliedBy(1L << doublings), MAX_RETURN_INTERVAL));
         nextPrimaryCheckNanos = ioThread.nanoTime()
