@@ -271,13 +271,17 @@ final class ExportReader {
         }
         String indicator = "payload_format_indicator";
         String expiry = "message_expiry_interval";
-        return new MessageProperties(
+        MessageProperties properties = new MessageProperties(
                 given.has(indicator) ? Integer.valueOf((int) number(given, indicator, 255)) : null,
                 given.has(expiry) ? Long.valueOf(number(given, expiry, MAX_EXPIRY_SECONDS)) : null,
                 given.has("content_type") ? mqttString(given, "content_type") : null,
                 given.has("response_topic") ? mqttString(given, "response_topic") : null,
                 correlation,
                 user);
+        if (properties.hasInvalidResponseTopic()) {
+            throw invalid("response_topic must not contain +, # or U+0000");
+        }
+        return properties;
     }
 
     private long number(JsonNode object, String field, long max) throws InvalidLineException {

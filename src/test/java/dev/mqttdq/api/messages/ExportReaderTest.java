@@ -85,6 +85,16 @@ class ExportReaderTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"reply/#", "reply/+/1"})
+    void aResponseTopicWithAWildcardIsRefusedWithItsLine(String topic) {
+        String request = LINE.replace("{}", "{\"response_topic\":\"" + topic + "\"}");
+
+        assertThatThrownBy(() -> read((LINE + request).getBytes(UTF_8)))
+                .isInstanceOf(InvalidLineException.class)
+                .hasMessageStartingWith("Line 2: response_topic must not contain");
+    }
+
     @Test
     void damagedBytesCauseNoOtherFailure() throws IOException {
         int refused = 0;
