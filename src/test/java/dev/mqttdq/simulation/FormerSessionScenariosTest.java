@@ -359,14 +359,7 @@ class FormerSessionScenariosTest {
         boat.run(180);
 
         assertThat(boat.commands()).isEqualTo(commands);
-        assertThat(boat.site
-                        .queues
-                        .operations()
-                        .find("jobs")
-                        .orElseThrow()
-                        .stats()
-                        .messages())
-                .isOne();
+        assertThat(boat.messagesIn("jobs")).isOne();
         assertThat(primary.subscribers()).isEmpty();
     }
 
@@ -380,14 +373,7 @@ class FormerSessionScenariosTest {
         boat.setLink(UP);
         boat.run(180);
 
-        assertThat(boat.site
-                        .queues
-                        .operations()
-                        .find("jobs")
-                        .orElseThrow()
-                        .stats()
-                        .messages())
-                .isOne();
+        assertThat(boat.messagesIn("jobs")).isOne();
         assertThat(primary.subscribers()).isEmpty();
     }
 
@@ -452,14 +438,7 @@ class FormerSessionScenariosTest {
         boat.run(180);
 
         assertThat(boat.commands().stream().distinct()).containsExactlyElementsOf(commands);
-        assertThat(boat.site
-                        .queues
-                        .operations()
-                        .find("tasks")
-                        .orElseThrow()
-                        .stats()
-                        .messages())
-                .isPositive();
+        assertThat(boat.messagesIn("tasks")).isPositive();
         assertThat(standby.subscribers()).hasSize(2);
         assertThat(boat.site.bridge("orders").status())
                 .as("%s", boat.site.trace)

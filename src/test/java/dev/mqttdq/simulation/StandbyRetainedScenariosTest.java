@@ -155,14 +155,7 @@ class StandbyRetainedScenariosTest {
 
         boat.start("queues.declare.jobs { source = cloud, topic_filter = \"jobs/#\" }");
 
-        assertThat(boat.site
-                        .queues
-                        .operations()
-                        .find("jobs")
-                        .orElseThrow()
-                        .stats()
-                        .messages())
-                .isZero();
+        assertThat(boat.messagesIn("jobs")).isZero();
     }
 
     @ParameterizedTest

@@ -110,14 +110,7 @@ class StandbyScenariosTest {
         standby.broker.publish("jobs/1", "job");
         boat.run(1);
 
-        assertThat(boat.site
-                        .queues
-                        .operations()
-                        .find("jobs")
-                        .orElseThrow()
-                        .stats()
-                        .messages())
-                .isOne();
+        assertThat(boat.messagesIn("jobs")).isOne();
     }
 
     @Test

@@ -204,6 +204,10 @@ final class StandbySite implements AutoCloseable {
         return site.local.values("commands/#");
     }
 
+    long messagesIn(String queue) {
+        return site.queues.operations().find(queue).orElseThrow().stats().messages();
+    }
+
     void run(long seconds) {
         site.run(Duration.ofSeconds(seconds));
     }

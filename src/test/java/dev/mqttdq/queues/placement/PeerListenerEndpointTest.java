@@ -45,7 +45,7 @@ class PeerListenerEndpointTest {
                         7,
                         1_000,
                         Qos.AT_LEAST_ONCE,
-                        2,
+                        BrokerSettings.AUTO_RETAIN_HANDLING,
                         false,
                         Duration.ZERO,
                         List.of("ab")));
