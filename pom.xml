@@ -27,6 +27,8 @@
   </licenses>
 
   <properties>
+    <!-- Stack traces keep their files and lines. The names of local variables would only enlarge the jar. -->
+    <maven.compiler.debuglevel>source,lines</maven.compiler.debuglevel>
     <java.version>17</java.version>
     <!-- Two builds of the same sources give the same jar. -->
     <project.build.outputTimestamp>2027-01-09T00:00:00Z</project.build.outputTimestamp>
