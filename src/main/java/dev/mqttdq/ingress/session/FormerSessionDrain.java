@@ -47,7 +47,14 @@ final class FormerSessionDrain implements Intake.Session, ConnectionScope.Listen
         ENDED;
 
         State transitionTo(State next) {
-            if (this == ENDED || (next != WAITING && next.ordinal() != ordinal() + 1)) {
+            boolean legal = switch (next) {
+                case WAITING -> this != ENDED;
+                case RECEIVING -> this == WAITING;
+                case UNSUBSCRIBING -> this == RECEIVING;
+                case ENDING -> this == UNSUBSCRIBING;
+                case ENDED -> this == ENDING;
+            };
+            if (!legal) {
                 throw new IllegalStateException("bug: a former session cannot go from " + this + " to " + next);
             }
             return next;
