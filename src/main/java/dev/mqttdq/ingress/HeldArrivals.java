@@ -1,16 +1,18 @@
 package dev.mqttdq.ingress;
 
+import dev.mqttdq.ingress.session.Intake.Holder;
 import dev.mqttdq.message.Qos;
 import dev.mqttdq.store.StorageException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the messages of a broker session to the {@link CommitWindow}. While a previous session with another client ID
- * is being drained, it holds them in memory instead, so that the older messages of that session are stored first. Held
- * messages stay unacknowledged, and count against the receive budget. Thread-safe.
+ * Passes the messages of a broker session to the {@link CommitWindow}. While a session with another client ID or at
+ * another server is being drained, it holds them in memory instead, so that the older messages of that session are
+ * stored first. Held messages stay unacknowledged, and count against the receive budget. Thread-safe.
  */
 final class HeldArrivals {
 
@@ -18,15 +20,15 @@ final class HeldArrivals {
 
     private final CommitWindow window;
     private final List<Read> held = new ArrayList<>();
-    private @Nullable Predicate<String> trigger;
+    private final Map<Holder, Predicate<String>> triggers = new EnumMap<>(Holder.class);
     private boolean abandoned;
 
     HeldArrivals(CommitWindow window) {
         this.window = window;
     }
 
-    synchronized void holdFrom(Predicate<String> topics) {
-        trigger = topics;
+    synchronized void holdFrom(Holder holder, Predicate<String> topics) {
+        triggers.put(holder, topics);
     }
 
     /** See {@link CommitWindow#add}. */
@@ -41,28 +43,34 @@ final class HeldArrivals {
     }
 
     private boolean mustHold(List<Arrival> arrivals) {
-        Predicate<String> topics = trigger;
-        if (topics == null || arrivals.isEmpty()) {
+        if (triggers.isEmpty() || arrivals.isEmpty()) {
             return false;
         }
         return isHolding()
                 || arrivals.stream()
-                        .anyMatch(arrival -> topics.test(arrival.message().topic()));
+                        .anyMatch(arrival -> startsHold(arrival.message().topic()));
+    }
+
+    private boolean startsHold(String topic) {
+        return triggers.values().stream().anyMatch(topics -> topics.test(topic));
     }
 
     synchronized boolean isHolding() {
         return !held.isEmpty();
     }
 
-    synchronized void release() {
-        trigger = null;
-        held.forEach(read -> window.add(read.arrivals, read.bytes, read.packets));
+    synchronized void release(Holder holder) {
+        if (triggers.remove(holder) == null) {
+            return;
+        }
+        List<Read> reads = List.copyOf(held);
         held.clear();
+        reads.forEach(read -> add(read.arrivals, read.bytes, read.packets));
     }
 
     /** Ends a hold because the flow stops. The broker redelivers QoS 1 and 2 messages, so only QoS 0 is stored. */
     synchronized void abandon() {
-        abandoned = trigger != null;
+        abandoned = !triggers.isEmpty();
         held.forEach(read -> storeOnlyQos0(read.arrivals));
         held.clear();
     }

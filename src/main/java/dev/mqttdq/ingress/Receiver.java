@@ -97,8 +97,8 @@ final class Receiver implements Intake {
     }
 
     @Override
-    public void holdFrom(Predicate<String> topics) {
-        output.holdFrom(topics);
+    public void holdFrom(Holder holder, Predicate<String> topics) {
+        output.holdFrom(holder, topics);
     }
 
     @Override
@@ -107,8 +107,8 @@ final class Receiver implements Intake {
     }
 
     @Override
-    public void releaseHeld() {
-        output.release();
+    public void releaseHeld(Holder holder) {
+        output.release(holder);
     }
 
     /** Stops reading for good. */

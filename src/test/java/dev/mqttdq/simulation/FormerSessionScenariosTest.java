@@ -330,6 +330,39 @@ class FormerSessionScenariosTest {
         assertThat(primary.broker.clientIds()).doesNotContain(formerId);
     }
 
+    @Test
+    void anUnreachableFormerServerDoesNotEndTheHoldOfAHandover() {
+        start(false, 100, "");
+        queueAtStandby(0);
+        standby.setState(REFUSING);
+        boat.setLink(UP);
+        boat.run(60);
+        // The session at the standby now has a client ID that no handover will move any more.
+        boat.edit("remotes.cloud.clientid_prefix = second-");
+        boat.run(60);
+        List<String> commands = new ArrayList<>(queueAtPrimary(500));
+
+        boat.editWhileStopped("remotes.cloud.clientid_prefix = third-");
+        boat.setLink(UP);
+        boat.site.runUntil(() -> primary.subscribers().size() == 2);
+        commands.addAll(primary.commands(10));
+        boat.run(120);
+
+        assertThat(boat.commands().stream().distinct()).containsExactlyElementsOf(commands);
+    }
+
+    @Test
+    void aBridgeThatIsRemovedWithASwapOfTheServersLeavesNoSession() {
+        start(false, 100, "bridges.prices { source = cloud, remote = local, filter_topic = \"prices/#\" }");
+        assertThat(primary.subscribers()).hasSize(2);
+
+        boat.edit(text -> text.replaceAll("bridges.prices .*", "") + "\n" + NEW_ADDRESS
+                + "remotes.cloud.fallback_servers = [\"" + PRIMARY + "\"]");
+        boat.run(180);
+
+        assertThat(primary.subscribers()).as("%s", boat.site.trace).isEmpty();
+    }
+
     @ParameterizedTest
     @CsvSource({"true, ''", "false, ''", "true, remotes.cloud.clientid = boat", "false, remotes.cloud.clientid = boat"})
     void aNewServerOrSourceDrainsTheOldSession(boolean ofServer, String settings) {

@@ -112,7 +112,7 @@ final class FormerSessions {
         boolean leavesBacklog = last != null && moves && !isKept(last) && !servers.shareSessions(last, next.written());
         if (leavesBacklog || load().stream().anyMatch(session -> expectsBacklog(session, next))) {
             holding = true;
-            intake.holdFrom(topic -> true);
+            intake.holdFrom(Intake.Holder.FORMER_SESSIONS, topic -> true);
         }
     }
 
@@ -330,7 +330,7 @@ final class FormerSessions {
     private void releaseHeld() {
         if (holding) {
             holding = false;
-            intake.releaseHeld();
+            intake.releaseHeld(Intake.Holder.FORMER_SESSIONS);
         }
     }
 

@@ -28,6 +28,12 @@ public interface Intake {
         default void windowSaturated(int ceiling) {}
     }
 
+    /** Who holds back a session's messages, so that older ones from another session are stored first. */
+    enum Holder {
+        HANDOVER,
+        FORMER_SESSIONS
+    }
+
     /** A listener that stores and acknowledges the messages of one session. */
     MessageListener newListener();
 
@@ -47,10 +53,10 @@ public interface Intake {
     void stampWith(SourceDeadline deadline);
 
     /** Keeps messages in memory, unacknowledged, from the first one with such a topic until {@link #releaseHeld}. */
-    void holdFrom(Predicate<String> topics);
+    void holdFrom(Holder holder, Predicate<String> topics);
 
     boolean isHolding();
 
-    /** Stores the held messages, and holds no more. */
-    void releaseHeld();
+    /** Ends this holder's hold, and stores the held messages up to the first one that another holder needs held. */
+    void releaseHeld(Holder holder);
 }

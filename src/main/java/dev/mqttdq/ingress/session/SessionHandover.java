@@ -120,7 +120,9 @@ public final class SessionHandover {
             // node name changes the topics.
             boolean anyTopic = older.contains(TopicFilters.NONE)
                     || !plan.topics().successors().isEmpty();
-            intake.holdFrom(topic -> anyTopic || older.stream().anyMatch(filters -> filters.matches(topic)));
+            intake.holdFrom(
+                    Intake.Holder.HANDOVER,
+                    topic -> anyTopic || older.stream().anyMatch(filters -> filters.matches(topic)));
         }
         return newSession(plan.target(), context, intake);
     }
@@ -333,7 +335,7 @@ public final class SessionHandover {
     }
 
     private void releaseHeld() {
-        intake.releaseHeld();
+        intake.releaseHeld(Intake.Holder.HANDOVER);
         holding = false;
     }
 
