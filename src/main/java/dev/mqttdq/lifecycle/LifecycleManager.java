@@ -323,7 +323,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         boolean tidied = upToDate && tidy();
         boolean saved = placement.saveSessions();
         boolean sessionsEnded = true;
-        sessionCleanup.remember(followed.brokers());
+        sessions.servers().remember(followed.brokers());
         if (upToDate && configurations.isComplete() && isAgreed()) {
             sessionsEnded = endUnusedSessions(knownSessions);
         } else {
@@ -358,13 +358,14 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
     /** Ends the broker sessions that no unit uses. Returns false while one of them is still being drained. */
     private boolean endUnusedSessions(Set<String> known) {
         List<String> needed = new ArrayList<>(clientIds());
-        List<BrokerSettings> withUnused = sessionCleanup.remember(followed.brokers()).stream()
+        List<BrokerSettings> brokers = sessions.servers().knownBrokers();
+        List<BrokerSettings> withUnused = brokers.stream()
                 .filter(broker -> !sessions.others(needed, broker.server()).isEmpty())
                 .toList();
         List<String> unfinished = drainUnusedSessions(withUnused);
         needed.addAll(unfinished);
         if (ownership.isCoordinator()) {
-            sessionCleanup.endAllBut(needed, known, followed.brokers());
+            sessionCleanup.endAllBut(needed, known, brokers);
         } else {
             sessionCleanup.stop();
         }

@@ -360,6 +360,12 @@ public record BrokerSettings(
         return Records.copy(BrokerSettings.class, this, Map.of("link", changed));
     }
 
+    /** A copy that has this server and no fallback. */
+    public BrokerSettings withOnlyServer(ServerAddress server) {
+        LinkSettings alone = Records.copy(LinkSettings.class, link, Map.of("fallbackServers", List.of()));
+        return Records.copy(BrokerSettings.class, this, Map.of("broker", server, "link", alone));
+    }
+
     public BrokerSettings withServer(ServerAddress server) {
         return Records.copy(BrokerSettings.class, this, Map.of("broker", server));
     }

@@ -38,8 +38,6 @@ public final class SessionCleanup {
     private final SessionStore sessions;
     private final ClientRuntime runtime;
     private final Map<String, SupervisedConnection> attempts = new HashMap<>();
-    /** The brokers by server. Includes removed remotes, whose sessions still have to be ended. */
-    private final Map<String, BrokerSettings> brokers = new HashMap<>();
 
     public SessionCleanup(SessionStore sessions, ClientRuntime runtime) {
         this.sessions = sessions;
@@ -47,32 +45,22 @@ public final class SessionCleanup {
     }
 
     /**
-     * Ends all other sessions at all known brokers, and cancels the attempts for sessions that are needed again.
+     * Ends all other sessions at these brokers, and cancels the attempts for sessions that are needed again.
      *
      * @param candidates the sessions known before {@code needed} was determined; another instance may have added more
      *     since
-     * @param present the currently configured brokers
+     * @param brokers one for each server, including those of removed remotes
      */
-    public void endAllBut(Collection<String> needed, Set<String> candidates, Collection<BrokerSettings> present) {
-        remember(present);
+    public void endAllBut(Collection<String> needed, Set<String> candidates, Collection<BrokerSettings> brokers) {
         needed.forEach(this::cancel);
-        brokers.forEach((server, broker) -> {
-            for (String clientId : sessions.others(needed, server)) {
+        for (BrokerSettings broker : brokers) {
+            for (String clientId : sessions.others(needed, broker.server())) {
                 // If the revocation cannot be saved, skip the session for now. The failed write schedules another call.
                 if (candidates.contains(clientId) && sessions.revoke(clientId, sessions.filters(clientId))) {
                     attempts.computeIfAbsent(clientId, id -> end(id, broker)).start();
                 }
             }
-        });
-    }
-
-    /** Returns these brokers and all that were configured earlier. */
-    public Collection<BrokerSettings> remember(Collection<BrokerSettings> present) {
-        sessions.servers().remember(present);
-        present.stream()
-                .filter(broker -> broker.address() != null)
-                .forEach(broker -> brokers.put(broker.server(), broker));
-        return List.copyOf(brokers.values());
+        }
     }
 
     private void cancel(String clientId) {

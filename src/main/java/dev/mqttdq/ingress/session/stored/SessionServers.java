@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -55,8 +56,8 @@ public final class SessionServers {
     private final StoredProperties sourceNames;
 
     /**
-     * The last settings that have named each server, by the broker's name. They are not stored, because they contain
-     * credentials.
+     * The last settings that have named each server, by the broker's name, with the latest at the end. They are not
+     * stored, because they contain credentials.
      */
     private final Map<String, Map<String, BrokerSettings>> settingsByServer = new HashMap<>();
 
@@ -189,15 +190,37 @@ public final class SessionServers {
         return server.compareTo(other) < 0 ? server + " " + other : other + " " + server;
     }
 
-    /** Keeps the settings of these brokers, so that their sessions can be drained after an edit. */
+    /** Keeps the settings of these brokers, so that their sessions can be drained and ended after an edit. */
     public synchronized void remember(Collection<BrokerSettings> brokers) {
         for (BrokerSettings broker : brokers) {
-            broker.servers().stream()
-                    .filter(ServerAddress::isKnown)
-                    .forEach(server -> settingsByServer
-                            .computeIfAbsent(server.written(), any -> new TreeMap<>())
-                            .put(broker.name(), broker));
+            for (ServerAddress server : broker.servers()) {
+                if (server.isKnown()) {
+                    Map<String, BrokerSettings> byName =
+                            settingsByServer.computeIfAbsent(server.written(), any -> new LinkedHashMap<>());
+                    // Removing it first moves it to the end.
+                    byName.remove(broker.name());
+                    byName.put(broker.name(), broker);
+                }
+            }
         }
+    }
+
+    /** For each remembered server, also of a removed remote, the latest settings with it as their primary server. */
+    public synchronized List<BrokerSettings> knownBrokers() {
+        List<BrokerSettings> brokers = new ArrayList<>();
+        settingsByServer.forEach((server, byName) -> brokers.add(withPrimary(server, List.copyOf(byName.values()))));
+        return brokers;
+    }
+
+    private static BrokerSettings withPrimary(String server, List<BrokerSettings> oldestFirst) {
+        for (int i = oldestFirst.size() - 1; i >= 0; i--) {
+            if (oldestFirst.get(i).server().equals(server)) {
+                return oldestFirst.get(i);
+            }
+        }
+        // A standby has sessions of its own if it was the primary before a swap.
+        BrokerSettings latest = oldestFirst.get(oldestFirst.size() - 1);
+        return latest.withOnlyServer(latest.findServer(server).orElseThrow());
     }
 
     /**
@@ -215,7 +238,8 @@ public final class SessionServers {
                 .max(Comparator.comparing(
                                 (BrokerSettings broker) -> broker.name().equals(sourceName(session.key())))
                         .thenComparing(broker -> LocalSubscription.isDerived(session.key(), session.bridge(), broker))
-                        .thenComparing(broker -> broker.name().equals(source.name())));
+                        .thenComparing(broker -> broker.name().equals(source.name()))
+                        .thenComparing(BrokerSettings::name, Comparator.reverseOrder()));
     }
 
     /**
