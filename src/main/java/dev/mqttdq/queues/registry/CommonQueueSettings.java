@@ -77,7 +77,7 @@ public record CommonQueueSettings(
                 // It must not receive anything from a former session either.
                 return listener;
             }
-            return listener.succeeding(sessions.ownersOf("." + definition.id()), sessions);
+            return listener.succeeding(sessions.ownersOf(definition.id()), sessions);
         }
         String name =
                 URLEncoder.encode(definition.name(), StandardCharsets.UTF_8).replace("+", "%20");
@@ -89,6 +89,6 @@ public record CommonQueueSettings(
                 new Instance(
                         instance.node(), instance.shareGroup() == null ? null : instance.shareGroup() + "." + name),
                 sessions);
-        return named.orKnownBy("." + definition.id(), sessions);
+        return named.orKnownBy(definition.id(), sessions);
     }
 }

@@ -195,16 +195,16 @@ public record LocalSubscription(
     }
 
     /**
-     * If no session is stored for this client ID, takes one whose client ID contains this part. A queue's ID thus finds
+     * If no session is stored for this client ID, takes one whose client ID contains the queue's ID. A queue thus finds
      * the session from before a rename.
      */
-    public LocalSubscription orKnownBy(String part, SessionStore sessions) {
+    public LocalSubscription orKnownBy(String queueId, SessionStore sessions) {
         if (sessions.exists(this)) {
             return this;
         }
-        List<String> formerNames = sessions.ownersOf(part);
+        List<String> formerNames = sessions.ownersOf(queueId);
         formerNames.forEach(owner -> sessions.followAddress(owner, source));
-        LocalSubscription subscription = sessions.knownBy(part, clientId, source.server())
+        LocalSubscription subscription = sessions.knownBy(queueId, clientId, source.server())
                 .map(known -> new LocalSubscription(bridge, source, wanted, known, shareGroup))
                 .orElse(this);
         formerNames.forEach(owner -> sessions.leaveFormerSources(owner, subscription));

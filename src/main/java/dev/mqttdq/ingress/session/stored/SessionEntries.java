@@ -2,11 +2,12 @@ package dev.mqttdq.ingress.session.stored;
 
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.StoredProperties;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -38,6 +39,9 @@ public final class SessionEntries {
      * lifecycle manager, during which their sessions also change the entries.
      */
     private final Map<String, Set<String>> keysByBridge = new HashMap<>();
+
+    /** The keys by each of their endings that starts with a dot. It spares a queue the same scan for its ID. */
+    private final NavigableMap<String, Set<String>> keysBySuffix = new TreeMap<>();
 
     private long indexedModifications = -1;
 
@@ -101,25 +105,24 @@ public final class SessionEntries {
     }
 
     synchronized List<String> keysOf(String bridge) {
-        return List.copyOf(keysByBridge().getOrDefault(bridge, Set.of()));
+        refreshIndexes();
+        return List.copyOf(keysByBridge.getOrDefault(bridge, Set.of()));
     }
 
-    synchronized List<String> keysContaining(String part) {
-        List<String> found = new ArrayList<>();
-        for (Set<String> keys : keysByBridge().values()) {
-            for (String key : keys) {
-                if (key.contains(part)) {
-                    found.add(key);
-                }
-            }
-        }
-        return found;
+    /** The keys that contain this ID after a dot, as a queue's client ID does. */
+    synchronized List<String> keysWithId(String id) {
+        refreshIndexes();
+        String start = "." + id;
+        Set<String> found = new TreeSet<>();
+        keysBySuffix.subMap(start, start + Character.MAX_VALUE).values().forEach(found::addAll);
+        return List.copyOf(found);
     }
 
-    private Map<String, Set<String>> keysByBridge() {
+    private void refreshIndexes() {
         long now = modifications();
         if (now != indexedModifications) {
             keysByBridge.clear();
+            keysBySuffix.clear();
             for (String key : names()) {
                 SessionEntry entry = get(key);
                 if (entry != null) {
@@ -128,11 +131,15 @@ public final class SessionEntries {
             }
             indexedModifications = now;
         }
-        return keysByBridge;
     }
 
     private void index(String key, SessionEntry entry) {
         keysByBridge.computeIfAbsent(entry.bridge(), bridge -> new TreeSet<>()).add(key);
+        for (int dot = key.indexOf('.'); dot >= 0; dot = key.indexOf('.', dot + 1)) {
+            keysBySuffix
+                    .computeIfAbsent(key.substring(dot), suffix -> new TreeSet<>())
+                    .add(key);
+        }
     }
 
     /**

@@ -297,9 +297,9 @@ public final class SessionStore {
         return source.address() != null && !isAt(source.server(), key) && owners.isOurs(key);
     }
 
-    /** The names under which the sessions are stored whose client IDs contain this part. */
-    public synchronized List<String> ownersOf(String part) {
-        return entries.keysContaining(part).stream()
+    /** The names under which a queue's sessions are stored. Their client IDs contain its ID. */
+    public synchronized List<String> ownersOf(String queueId) {
+        return entries.keysWithId(queueId).stream()
                 .map(entries::get)
                 .filter(Objects::nonNull)
                 .map(SessionEntry::bridge)
@@ -424,12 +424,12 @@ public final class SessionStore {
         return entry != null && entry.bridge().equals(bridge);
     }
 
-    /** A session at this server whose client ID contains this part; empty if {@code clientId} itself has a session. */
-    synchronized Optional<String> knownBy(String part, String clientId, String server) {
+    /** A queue's session at this server; empty if {@code clientId} itself has a session. */
+    synchronized Optional<String> knownBy(String queueId, String clientId, String server) {
         if (entries.get(clientId) != null) {
             return Optional.empty();
         }
-        return entries.keysContaining(part).stream()
+        return entries.keysWithId(queueId).stream()
                 .filter(known -> isAt(server, known))
                 .findFirst();
     }

@@ -27,7 +27,8 @@ class SessionEntriesTest {
                 new StoredProperties(catalog, "s", 3, Assertions::fail), catalog, "s", Assertions::fail);
         Random random = new Random(1);
         for (int step = 0; step < 100; step++) {
-            String changed = "c" + random.nextInt(4);
+            String changed =
+                    "queue.n" + random.nextInt(2) + ".id" + random.nextInt(2) + (random.nextBoolean() ? "" : "-2");
             if (random.nextInt(4) == 0) {
                 entries.put(changed, null);
             } else {
@@ -36,7 +37,10 @@ class SessionEntriesTest {
                         SessionEntry.decode("server\nb" + random.nextInt(2) + "\n" + random.nextInt(2) + " t"));
             }
             if (random.nextBoolean()) {
-                assertThat(entries.keysContaining("c")).containsExactlyInAnyOrderElementsOf(entries.names());
+                assertThat(entries.keysWithId("id0"))
+                        .containsExactlyInAnyOrderElementsOf(entries.names().stream()
+                                .filter(key -> key.contains(".id0"))
+                                .toList());
                 assertThat(entries.keysOf("b0"))
                         .containsExactlyInAnyOrderElementsOf(entries.names().stream()
                                 .filter(key -> String.valueOf(entries.get(key)).contains("b0"))
