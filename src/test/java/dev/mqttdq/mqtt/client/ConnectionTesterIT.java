@@ -2,12 +2,14 @@ package dev.mqttdq.mqtt.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.config.reload.ConfigurationSources;
 import dev.mqttdq.config.settings.SslSettings;
 import dev.mqttdq.config.settings.SslSettings.Verify;
 import dev.mqttdq.config.value.ProtocolVersion;
 import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.mqtt.ConnectionListener;
+import dev.mqttdq.mqtt.ConnectionSettings;
 import dev.mqttdq.mqtt.PublishingConnection;
 import dev.mqttdq.mqtt.TestSessions;
 import dev.mqttdq.mqtt.client.ConnectionTester.Step;
@@ -15,6 +17,8 @@ import dev.mqttdq.mqtt.packet.Connack;
 import dev.mqttdq.mqtt.packet.RemoteException;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Mosquitto;
+import dev.mqttdq.testkit.ScriptedPeer;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -84,6 +88,57 @@ class ConnectionTesterIT {
     }
 
     @Test
+    void namesTheFailureOfEachStandby() {
+        try (Mosquitto primary = Mosquitto.started();
+                Mosquitto refusing = started(Mosquitto.builder().user("u", "p"));
+                ScriptedPeer working = ScriptedPeer.started()) {
+            List<Step> steps =
+                    runAtEachServer("", primary.address(), "127.0.0.1:1", refusing.address(), working.address());
+
+            assertThat(steps)
+                    .extracting(step -> step.step() + " " + step.ok())
+                    .containsExactly(
+                            "name true",
+                            "tcp true",
+                            "mqtt true",
+                            "publish true",
+                            "fallback false",
+                            "fallback false",
+                            "fallback true");
+            assertThat(steps.get(4).detail()).startsWith("127.0.0.1:1: ").contains("refused");
+            assertThat(steps.get(4).advice()).contains("listens on this port");
+            assertThat(steps.get(5).detail())
+                    .startsWith(refusing.address() + ": ")
+                    .contains("135");
+            assertThat(steps.get(5).advice()).contains("username and password");
+            assertThat(working.received(MqttMessageType.CONNECT)).hasSize(1);
+            assertThat(working.received(MqttMessageType.PUBLISH)).isEmpty();
+        }
+    }
+
+    @Test
+    void testsTheStandbyAlthoughThePrimaryIsDown() {
+        try (ScriptedPeer standby = ScriptedPeer.started()) {
+            assertThat(runAtEachServer("", "127.0.0.1:1", standby.address()))
+                    .extracting(step -> step.step() + " " + step.ok())
+                    .containsExactly("name true", "tcp false", "fallback true");
+        }
+    }
+
+    @Test
+    void doesNotLogInAtAStandbyWithAnExactClientId() {
+        try (ScriptedPeer primary = ScriptedPeer.started();
+                ScriptedPeer standby = ScriptedPeer.started()) {
+            Step last = last(runAtEachServer("clientid = site", primary.address(), standby.address()));
+
+            assertThat(last.step()).isEqualTo("fallback");
+            assertThat(last.ok()).isTrue();
+            assertThat(last.detail()).endsWith("the login is not tested");
+            assertThat(standby.received()).isEmpty();
+        }
+    }
+
+    @Test
     void aSuccessfulTestEndsTheBackOff() throws InterruptedException {
         BlockingQueue<String> events = new LinkedBlockingQueue<>();
         try (Mosquitto broker = Mosquitto.builder().build();
@@ -124,6 +179,14 @@ class ConnectionTesterIT {
     private List<Step> run(int port, SslSettings ssl, @Nullable String topic) {
         return ConnectionTester.run(
                 network, TestSessions.at(port, ssl, ProtocolVersion.V5, 0), topic, new byte[0], System::nanoTime);
+    }
+
+    private List<Step> runAtEachServer(String settings, String primary, String... standbys) {
+        String remote = "remotes.cloud { server = \"%s\", fallback_servers = [\"%s\"]\n%s }"
+                .formatted(primary, String.join("\", \"", standbys), settings);
+        ConnectionSettings connection = TestSessions.at(1, SslSettings.OFF, ProtocolVersion.V5, 0)
+                .withBroker(ConfigurationSources.hocon(remote).load().broker("cloud"));
+        return ConnectionTester.runAtEachServer(network, connection, "a/b", new byte[0], System::nanoTime);
     }
 
     private static Step last(List<Step> steps) {
