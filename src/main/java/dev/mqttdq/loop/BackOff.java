@@ -66,6 +66,11 @@ public final class BackOff {
         return new BackOff(Duration.ofSeconds(1), Duration.ofMinutes(5), random);
     }
 
+    /** The back-off for checking standby servers that accept TCP, but no MQTT connection: 1 s to 5 min. */
+    public static BackOff ofServerCheck() {
+        return new BackOff(Duration.ofSeconds(1), Duration.ofMinutes(5), () -> 0);
+    }
+
     /** The back-off for a subscription that the broker refuses: 5 s to 60 s. */
     public static BackOff ofSubscription() {
         return new BackOff(STEADY, LONGEST, () -> 0);

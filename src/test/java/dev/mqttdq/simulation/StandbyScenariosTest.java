@@ -58,6 +58,38 @@ class StandbyScenariosTest {
         boat.run(RESTART_SECONDS + 4);
     }
 
+    /** With a deadline, the primary is tried every three seconds. */
+    private void failBothServersForAnHour(Link.State standbyState) {
+        create(false);
+        boat.start("bridges.down.deadline = 30s");
+        primary.setState(REFUSING);
+        standby.setState(standbyState);
+        boat.run(3_600);
+    }
+
+    @Test
+    void aStandbyThatAcceptsTcpAndStaysSilentIsCheckedSeldom() {
+        failBothServersForAnHour(Link.State.SILENT);
+        List<Link.Connection> sockets = new ArrayList<>();
+        standby.link.onConnect = sockets::add;
+
+        boat.run(3_600);
+
+        assertThat(sockets).hasSizeBetween(10, 16);
+    }
+
+    /** The checks of an unreachable standby cost nearly nothing, and so have no back-off. */
+    @ParameterizedTest
+    @CsvSource({"SILENT, 380", "REFUSING, 45"})
+    void aStandbyThatRecoversDuringALongOutageIsUsed(Link.State state, int seconds) {
+        failBothServersForAnHour(state);
+
+        standby.setState(UP);
+        boat.run(seconds);
+
+        assertThat(standby.sessionConnects()).isPositive();
+    }
+
     @AfterEach
     void close() {
         boat.close();

@@ -2,6 +2,7 @@ package dev.mqttdq.mqtt.client;
 
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.ServerAddress;
+import dev.mqttdq.loop.BackOff;
 import dev.mqttdq.loop.Lease;
 import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.mqtt.ConnectionSettings;
@@ -83,6 +84,14 @@ final class Failover {
     private long nextFailureCheckNanos;
     private long nextPrimaryCheckNanos;
 
+    /**
+     * Delays the checks while they reach other servers in vain. Each costs a handshake with every server, and a
+     * {@code deadline} would start one every few seconds.
+     */
+    private final BackOff searchBackOff = BackOff.ofServerCheck();
+
+    private long nextSearchNanos;
+
     /** Counts the activities, so that a timer can tell whether its own is still running. */
     private int activities;
 
@@ -92,6 +101,7 @@ final class Failover {
     Failover(IoThread ioThread) {
         this.ioThread = ioThread;
         nextFailureCheckNanos = ioThread.nanoTime();
+        nextSearchNanos = nextFailureCheckNanos;
     }
 
     ServerAddress server(BrokerSettings broker) {
@@ -124,7 +134,7 @@ final class Failover {
     void accepted(BrokerSettings broker, ServerAddress server) {
         hasConnected = true;
         ioThread.execute(() -> {
-            failures.remove(server);
+            serverWorks(server);
             if (!usesFallback(broker)) {
                 // An edit may have removed the fallback server. Adding it again must not make it current.
                 fallback = null;
@@ -135,6 +145,12 @@ final class Failover {
                 stop();
             }
         });
+    }
+
+    private void serverWorks(ServerAddress server) {
+        failures.remove(server);
+        searchBackOff.reset();
+        nextSearchNanos = ioThread.nanoTime();
     }
 
     /** A connection with these settings has carried a message. Called for each one, so it is usually a no-op. */
@@ -164,7 +180,8 @@ final class Failover {
             if (activity == Activity.CHECKING_PRIMARY || activity == Activity.WATCHING_STALL) {
                 stop();
             }
-            if (activity == Activity.IDLE && takeCheckPermit()) {
+            boolean isSearchDue = ioThread.nanoTime() - nextSearchNanos >= 0;
+            if (activity == Activity.IDLE && isSearchDue && takeCheckPermit()) {
                 checkFailure(attempt, lease, ioThread.nanoTime());
             }
         });
@@ -290,7 +307,7 @@ final class Failover {
         check = new ServerCheck(ioThread, user, lease, checks++, new ServerCheck.Listener() {
             @Override
             public void accepted(ServerAddress server) {
-                failures.remove(server);
+                serverWorks(server);
             }
 
             @Override
@@ -306,6 +323,11 @@ final class Failover {
             @Override
             public void unanswered() {
                 usesPings = !usesPings;
+            }
+
+            @Override
+            public void noneAccepted() {
+                nextSearchNanos = ioThread.nanoTime() + searchBackOff.next().toNanos();
             }
 
             @Override

@@ -45,6 +45,9 @@ final class ServerCheck {
         /** A request has got no response, so the next check should use the other kind. */
         void unanswered();
 
+        /** No other server has accepted a connection, although the link to one of them works. */
+        void noneAccepted();
+
         /** Called once, before any result. */
         void ended();
     }
@@ -180,6 +183,9 @@ final class ServerCheck {
 
     private void tryCandidates(List<ServerAddress> servers, Consumer<Candidate> accepted) {
         if (servers.isEmpty()) {
+            if (!ended && connections.stream().anyMatch(BrokerConnection::hasReachedServer)) {
+                listener.noneAccepted();
+            }
             cancel();
             return;
         }
