@@ -603,6 +603,8 @@ final class Ledger {
         if (reachedNobody && message.excuse == null) {
             message.excuse = whyUnheardIsGivenUp(message, route, log);
         }
+        boolean mayBeLimited = route.keepsLatest() || isTooOld(message, route) || isOverflowing(route, log);
+        subscriberWaits.settled(message, message.excuse == null && !mayBeLimited);
         if (message.excuse != null && !message.excuse.equals("is a dead letter")) {
             reach.exempt(Invariant.NO_LOSS, message.excuse);
             return;

@@ -127,6 +127,8 @@ final class LedgerPolicy implements BrokerPolicy {
         }
         if (message.contents == null) {
             ledger.published(message);
+            ledger.subscriberWaits.answered(
+                    message, connection.v5 && publication.qos() == 1 && verdict.equals(Verdict.ACCEPT));
             if (rejected) {
                 ledger.rejected(message);
             }
