@@ -6,9 +6,9 @@ import dev.mqttdq.store.PartitionQueue;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.StoredMessage;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,13 +49,45 @@ public final class FormerPartition {
     private final SerialLoop loop;
     private final Runnable onChange;
 
-    /** Hash codes of order keys, to bound the memory; a collision only delays a topic. Null until the first scan. */
-    private volatile @Nullable Set<Integer> topics;
+    /**
+     * The hash codes of order keys, which take at most 200 KB; a collision only delays a topic. Null until the
+     * first scan.
+     */
+    private volatile @Nullable Hashes topics;
 
     private volatile boolean ended;
     private long firstOffset = -1;
     private long advancedAtNanos;
     private long scannedMessages = -1;
+
+    /** An immutable set of hash codes. */
+    private static final class Hashes {
+        static final Hashes NONE = new Hashes(new int[0]);
+
+        private final int[] sorted;
+
+        private Hashes(int[] sorted) {
+            this.sorted = sorted;
+        }
+
+        boolean contains(int hash) {
+            return Arrays.binarySearch(sorted, hash) >= 0;
+        }
+
+        int size() {
+            return sorted.length;
+        }
+
+        Hashes with(IntStream hashes) {
+            int[] added = hashes.filter(hash -> !contains(hash)).distinct().toArray();
+            if (added.length == 0) {
+                return this;
+            }
+            return new Hashes(IntStream.concat(Arrays.stream(sorted), Arrays.stream(added))
+                    .sorted()
+                    .toArray());
+        }
+    }
 
     /** @param onChange runs when it holds fewer topics */
     public FormerPartition(PartitionQueue queue, boolean ordersAllTopics, SerialLoop loop, Runnable onChange) {
@@ -75,7 +107,7 @@ public final class FormerPartition {
     }
 
     boolean holds(String orderKey) {
-        Set<Integer> listed = topics;
+        Hashes listed = topics;
         return listed == null || listed.contains(orderKey.hashCode());
     }
 
@@ -95,13 +127,13 @@ public final class FormerPartition {
         boolean stuck = ordersAllTopics ? allRead && headStays : allRead || headStays;
         if (stuck && !stored.broken() && stored.messages() != scannedMessages) {
             scannedMessages = stored.messages();
-            scan(0, new HashSet<>(), now);
+            scan(0, Hashes.NONE, now);
         } else {
             loop.schedule(CHECK_INTERVAL, this::watch);
         }
     }
 
-    private void scan(long from, Set<Integer> found, long startedAt) {
+    private void scan(long from, Hashes found, long startedAt) {
         queue.browse(from, PAGE_MESSAGES, PAGE_BYTES)
                 .whenComplete((page, failure) -> loop.execute(() -> {
                     if (failure == null) {
@@ -115,8 +147,9 @@ public final class FormerPartition {
                 }));
     }
 
-    private void scanned(List<StoredMessage> page, Set<Integer> found, long startedAt) {
-        page.forEach(stored -> found.add(OrderKey.of(stored.message().topic()).hashCode()));
+    private void scanned(List<StoredMessage> page, Hashes earlier, long startedAt) {
+        Hashes found = earlier.with(page.stream()
+                .mapToInt(stored -> OrderKey.of(stored.message().topic()).hashCode()));
         if (ended || found.size() > MAX_TOPICS) {
             loop.schedule(pauseAfterScan(startedAt), this::watch);
         } else if (page.isEmpty()) {
@@ -134,7 +167,7 @@ public final class FormerPartition {
      * Publishes the list once it is safe. The scan has skipped delivered messages whose removal may not be on disk yet,
      * and a crash would bring those back.
      */
-    private void publishWhenDurable(Set<Integer> found, long unsettled, Duration pause) {
+    private void publishWhenDurable(Hashes found, long unsettled, Duration pause) {
         PartitionSnapshot stored = queue.snapshot();
         boolean written = stored.buffered() + stored.dispatched() <= unsettled;
         loop.schedule(written ? UNTIL_DURABLE : CHECK_INTERVAL, () -> {
@@ -158,7 +191,7 @@ public final class FormerPartition {
     /** Records that the partition is empty and deleted. */
     public void end() {
         ended = true;
-        topics = Set.of();
+        topics = Hashes.NONE;
         onChange.run();
     }
 }
