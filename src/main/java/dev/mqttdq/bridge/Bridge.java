@@ -174,7 +174,8 @@ final class Bridge implements RunningUnit {
                         counters::exhaustedByCloses,
                         context.sources(),
                         context.network(),
-                        context.engine().catalog())
+                        context.engine().catalog(),
+                        context.holdLimits().recentTopics())
                 : null;
         List<PartitionQueue> receiving = partitions.present();
         ingress.observeFull(() ->
@@ -381,6 +382,7 @@ final class Bridge implements RunningUnit {
             if (restore != null && ingress instanceof IngressAdapter broker) {
                 context.sources().remove(settings.name(), broker);
                 context.sources().remove(settings.name(), restore);
+                restore.close();
             }
             if (replays != null) {
                 replays.stop();

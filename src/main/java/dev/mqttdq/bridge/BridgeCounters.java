@@ -23,6 +23,7 @@ import dev.mqttdq.egress.feed.SendingContext;
 import dev.mqttdq.egress.flow.Bottleneck;
 import dev.mqttdq.egress.flow.DrainPace;
 import dev.mqttdq.egress.flow.FlowStats;
+import dev.mqttdq.egress.flow.HoldLimits;
 import dev.mqttdq.ingress.session.monitor.SourceMonitor;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
@@ -81,14 +82,15 @@ final class BridgeCounters {
     private final BatchWatch batchWatch;
     private final ArrivalFieldWatch arrivalFields;
     private final PublishRateWatch publishRate;
-    private final RetainedOrder retainedOrder = new RetainedOrder();
+    private final RetainedOrder retainedOrder;
     private final Timer enqueue;
     private final Timer publish;
     private volatile @Nullable TestMessage followed;
     private volatile OptionalLong drainDeadline = OptionalLong.empty();
     private volatile long setAside;
 
-    BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime) {
+    BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime, HoldLimits limits) {
+        retainedOrder = new RetainedOrder(limits.recentTopics());
         this.nanoTime = nanoTime;
         this.registry = registry;
         source = new SourceMonitor(bridge, nanoTime);
@@ -338,10 +340,11 @@ final class BridgeCounters {
         retainedOrder.setComplete(false);
     }
 
-    /** Unregisters the meters, because the bridge was removed from the configuration. */
+    /** Unregisters the meters and frees shared memory, because the bridge was removed from the configuration. */
     void remove() {
         registry.remove(enqueue);
         registry.remove(publish);
+        retainedOrder.close();
     }
 
     long exhaustedByCloses() {

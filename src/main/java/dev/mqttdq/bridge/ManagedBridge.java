@@ -89,7 +89,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         this.ending = ending;
         this.configuration = configuration;
         this.context = context;
-        counters = new BridgeCounters(name, context.meters(), context.nanoTime());
+        counters = new BridgeCounters(name, context.meters(), context.nanoTime(), context.holdLimits());
         missingCopies = new MissingCopies(name, context);
         directory = ownDirectory();
         pause = pauseOf(name, context.engine());

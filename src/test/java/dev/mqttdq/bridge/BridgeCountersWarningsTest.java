@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
+import dev.mqttdq.config.value.MemoryBudget;
+import dev.mqttdq.egress.flow.HoldLimits;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import org.junit.jupiter.api.Test;
 
 class BridgeCountersWarningsTest {
 
-    private final BridgeCounters counters = new BridgeCounters("b", new SimpleMeterRegistry(), () -> 0);
+    private final BridgeCounters counters =
+            new BridgeCounters("b", new SimpleMeterRegistry(), () -> 0, HoldLimits.of(MemoryBudget.OF_PROCESS));
 
     @Test
     void anErrorOnALoopIsTheStatusUntilTheBridgeIsRebuilt() {

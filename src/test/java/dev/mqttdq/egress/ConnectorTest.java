@@ -337,7 +337,7 @@ class ConnectorTest {
                         InstantSource.system(),
                         (stored, how) -> {},
                         (message, added) -> {},
-                        new RetainedOrder(),
+                        new RetainedOrder(HoldLimits.of(MemoryBudget.OF_PROCESS).recentTopics()),
                         PaceInputs.receiving(() -> 0),
                         new LongAdder(),
                         new SubscribedTopics(),

@@ -143,7 +143,7 @@ final class PublishingSite implements AutoCloseable {
                         scheduler.clock(),
                         (stored, how) -> {},
                         (message, added) -> {},
-                        new RetainedOrder(),
+                        new RetainedOrder(HoldLimits.of(MemoryBudget.OF_PROCESS).recentTopics()),
                         PaceInputs.receiving(() -> 0),
                         new LongAdder(),
                         new SubscribedTopics(),

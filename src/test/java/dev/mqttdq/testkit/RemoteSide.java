@@ -89,7 +89,7 @@ public final class RemoteSide implements AutoCloseable {
                         InstantSource.system(),
                         (stored, how) -> {},
                         (message, added) -> {},
-                        new RetainedOrder(),
+                        new RetainedOrder(HoldLimits.of(MemoryBudget.OF_PROCESS).recentTopics()),
                         PaceInputs.receiving(() -> 0),
                         new LongAdder(),
                         new SubscribedTopics(),

@@ -1,6 +1,7 @@
 package dev.mqttdq.bridge.retained;
 
-import dev.mqttdq.message.RecentTopics;
+import dev.mqttdq.egress.flow.RecentTopics;
+import dev.mqttdq.egress.flow.SharedLimit;
 import java.util.zip.CRC32C;
 
 /** The last payload of the most recently used topics, as checksums. Thread-safe. */
@@ -11,9 +12,9 @@ final class RecentValues {
 
     private final RecentTopics values;
 
-    /** @param topics how many of the last topics it keeps at least; it keeps at most twice as many */
-    RecentValues(int topics) {
-        values = new RecentTopics(topics);
+    /** @param topics how many of the last topics it keeps if the limit allows; it keeps at most twice as many */
+    RecentValues(int topics, SharedLimit limit) {
+        values = new RecentTopics(topics, limit);
     }
 
     void put(String topic, byte[] payload) {
@@ -42,6 +43,10 @@ final class RecentValues {
 
     synchronized void clear() {
         values.clear();
+    }
+
+    synchronized void close() {
+        values.close();
     }
 
     synchronized boolean matches(String topic, byte[] payload) {

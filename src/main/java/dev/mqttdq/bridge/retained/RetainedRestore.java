@@ -7,6 +7,7 @@ import dev.mqttdq.config.settings.BridgeSettings.RetainRule;
 import dev.mqttdq.config.validation.TemplateRules;
 import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.egress.feed.DeliveryProblem;
+import dev.mqttdq.egress.flow.SharedLimit;
 import dev.mqttdq.ingress.IngressAdapter;
 import dev.mqttdq.ingress.session.IngressState;
 import dev.mqttdq.ingress.session.IngressState.Presence;
@@ -21,6 +22,7 @@ import dev.mqttdq.store.StoredMessage;
 import dev.mqttdq.store.catalog.Catalog;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -64,10 +66,15 @@ public final class RetainedRestore implements RetainedReplay.Policy {
      * The retained messages that arrived since the last reconnect. They reach the remote anyway, so their copies are
      * skipped.
      */
-    private final RecentValues forwarded = new RecentValues(TOPICS_PER_BRIDGE);
+    private final RecentValues forwarded;
 
     /** What the opposite bridges have received from the remote since the last reconnect, by remote topic. */
-    private final RecentValues atRemote = new RecentValues(TOPICS_PER_BRIDGE);
+    private final RecentValues atRemote;
+
+    private final SharedLimit topicLimit;
+
+    /** All its tables, including those of the partitions. */
+    private final List<RecentValues> tables = new CopyOnWriteArrayList<>();
 
     /**
      * Counts the reconnects of opposite bridges. Each counts as a gap in this bridge's subscription, because its own
@@ -106,7 +113,11 @@ public final class RetainedRestore implements RetainedReplay.Policy {
             LongSupplier exhaustedByCloses,
             RunningSources sources,
             Network network,
-            Catalog catalog) {
+            Catalog catalog,
+            SharedLimit topicLimit) {
+        this.topicLimit = topicLimit;
+        forwarded = newTable(TOPICS_PER_BRIDGE);
+        atRemote = newTable(TOPICS_PER_BRIDGE);
         run = Long.toHexString(network.random().nextLong());
         this.network = network;
         this.catalog = catalog;
@@ -119,6 +130,17 @@ public final class RetainedRestore implements RetainedReplay.Policy {
         // If both sides may have changed unnoticed, the remote's value wins, because other sites share it.
         schedule = new RestoreSchedule((settings.source().isLocal() ? "2" : "1") + settings.name());
         findOpposite();
+    }
+
+    private RecentValues newTable(int topics) {
+        RecentValues table = new RecentValues(topics, topicLimit);
+        tables.add(table);
+        return table;
+    }
+
+    /** Call it when the bridge stops. */
+    public void close() {
+        tables.forEach(RecentValues::close);
     }
 
     /** Whether a bridge with these settings can ever take part. */
@@ -326,7 +348,7 @@ public final class RetainedRestore implements RetainedReplay.Policy {
      * are to be sent.
      */
     public Predicate<StoredMessage> outdatedCopies() {
-        RecentValues notRetained = new RecentValues(TOPICS_PER_PARTITION);
+        RecentValues notRetained = newTable(TOPICS_PER_PARTITION);
         return stored -> {
             ApplicationMessage message = stored.message();
             if (stored.origin() instanceof Origin.Replayed) {

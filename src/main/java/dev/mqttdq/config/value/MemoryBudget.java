@@ -80,6 +80,11 @@ public record MemoryBudget(long heapBytes) {
         return (int) Math.min(Integer.MAX_VALUE, heapBytes / 8 / 400);
     }
 
+    /** How many topics the bridges may remember together to protect retained values; each takes up to 43 bytes. */
+    public int recentTopics() {
+        return (int) Math.min(Integer.MAX_VALUE, heapBytes / 8 / 43);
+    }
+
     /**
      * How many keys the last-value queues and the bridges with {@code keep = latest} may index together; each takes
      * about 112 bytes.

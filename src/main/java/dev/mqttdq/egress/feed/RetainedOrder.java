@@ -1,6 +1,7 @@
 package dev.mqttdq.egress.feed;
 
-import dev.mqttdq.message.RecentTopics;
+import dev.mqttdq.egress.flow.RecentTopics;
+import dev.mqttdq.egress.flow.SharedLimit;
 import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.StoredMessage;
 
@@ -14,20 +15,33 @@ public final class RetainedOrder {
     private static final int TOPICS = 48_000;
 
     /** By source topic, the arrival time of the newest message that was sent with the retain flag. */
-    private final RecentTopics newest = new RecentTopics(TOPICS);
+    private final RecentTopics newest;
 
     /**
      * By source topic, the arrival time and the offset of the last retained message that the remote has accepted while
      * an older one waited for its retry. Messages can share a millisecond, and offsets start again in a new partition,
      * so it takes both to recognize an older one. Only topics with rejections take memory.
      */
-    private final RecentTopics aheadArrivals = new RecentTopics(TOPICS);
+    private final RecentTopics aheadArrivals;
 
-    private final RecentTopics aheadOffsets = new RecentTopics(TOPICS);
+    private final RecentTopics aheadOffsets;
     private boolean anyAcceptedAhead;
 
     /** Whether {@link #newest} covers all that the bridge has sent since its queue was created. */
     private boolean complete;
+
+    public RetainedOrder(SharedLimit limit) {
+        newest = new RecentTopics(TOPICS, limit);
+        aheadArrivals = new RecentTopics(TOPICS, limit);
+        aheadOffsets = new RecentTopics(TOPICS, limit);
+    }
+
+    /** Call it when the bridge is removed. */
+    public synchronized void close() {
+        newest.close();
+        aheadArrivals.close();
+        aheadOffsets.close();
+    }
 
     public synchronized void setComplete(boolean isComplete) {
         complete = isComplete;

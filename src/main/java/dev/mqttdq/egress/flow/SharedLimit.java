@@ -28,7 +28,7 @@ public final class SharedLimit {
         return new Share();
     }
 
-    /** The part of one partition. Belongs to its connector's loop. */
+    /** The part of one partition, or of one table of {@link RecentTopics}. Not thread-safe. */
     public final class Share {
 
         private int own;

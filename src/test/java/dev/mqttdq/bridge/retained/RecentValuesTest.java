@@ -2,6 +2,7 @@ package dev.mqttdq.bridge.retained;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.egress.flow.SharedLimit;
 import org.junit.jupiter.api.Test;
 
 class RecentValuesTest {
@@ -10,7 +11,7 @@ class RecentValuesTest {
     private static final byte[] ON = {1};
     private static final byte[] OFF = {0};
 
-    private final RecentValues values = new RecentValues(TOPICS);
+    private final RecentValues values = new RecentValues(TOPICS, new SharedLimit(2 * TOPICS, 2 * TOPICS));
 
     @Test
     void comparesWithTheLastValueOfATopic() {

@@ -1,18 +1,28 @@
-package dev.mqttdq.message;
+package dev.mqttdq.egress.flow;
 
-/** Maps each of the most recently written topics to a {@code long} value, in bounded memory. Not thread-safe. */
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps each of the most recently written topics to a {@code long} value. All such tables of the process share a limit,
+ * at which they forget topics sooner. Not thread-safe.
+ */
 public final class RecentTopics {
 
     /** What {@link #get} returns for an unknown topic; it cannot be stored. */
     public static final long MISSING = 0;
 
     private final int topics;
+    private final SharedLimit limit;
     private LongTable current = new LongTable();
     private LongTable previous = new LongTable();
 
-    /** @param topics how many of the last topics it keeps at least; it keeps at most twice as many */
-    public RecentTopics(int topics) {
+    /** Null until the first topic, so that the many unused tables do not reduce the guaranteed part of the others. */
+    private SharedLimit.@Nullable Share share;
+
+    /** @param topics how many of the last topics it keeps if the limit allows; it keeps at most twice as many */
+    public RecentTopics(int topics, SharedLimit limit) {
         this.topics = topics;
+        this.limit = limit;
     }
 
     public long get(String topic) {
@@ -23,16 +33,32 @@ public final class RecentTopics {
 
     public void put(String topic, long value) {
         long hash = hash(topic);
-        if (current.size == topics && current.get(hash) == MISSING) {
+        if (current.get(hash) == MISSING && current.size >= Math.min(topics, share().limit() / 2)) {
             previous = current;
             current = new LongTable();
         }
         current.put(hash, value);
+        share().use(current.size + previous.size);
+    }
+
+    private SharedLimit.Share share() {
+        if (share == null) {
+            share = limit.join();
+        }
+        return share;
     }
 
     public void clear() {
         current = new LongTable();
         previous = new LongTable();
+        if (share != null) {
+            share.use(0);
+        }
+    }
+
+    /** Leaves its part of the limit to the other tables. It stays usable, because its bridge may still be stopping. */
+    public void close() {
+        share().close();
     }
 
     /**
