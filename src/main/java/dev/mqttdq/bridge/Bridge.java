@@ -29,8 +29,10 @@ import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.AgeClock;
 import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.OrderKey;
+import dev.mqttdq.message.Qos;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.replay.Replays;
+import dev.mqttdq.status.Completeness.Doubt;
 import dev.mqttdq.store.AppendListener;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.Origin;
@@ -180,6 +182,8 @@ final class Bridge implements RunningUnit {
         List<PartitionQueue> receiving = partitions.present();
         ingress.observeFull(() ->
                 receiving.stream().anyMatch(partition -> partition.snapshot().waitsAtLimit()));
+        ingress.observeProgress(counters.claim()
+                .follow(partitions.oldestFirst().stream().flatMap(List::stream).toList()));
         reconfigureIngress(settings);
     }
 
@@ -208,8 +212,11 @@ final class Bridge implements RunningUnit {
         return context.sources().configuration().withdraws(topic, currentSettings);
     }
 
-    /** Passes a delivered message on to the copies that are kept for a replay. */
+    /** Passes a delivered message on to the proof of delivery, and to the copies that are kept for a replay. */
     void published(StoredMessage message, DeliveryRecord how) {
+        if (how.qos() == Qos.AT_MOST_ONCE || message.message().qos() == Qos.AT_MOST_ONCE) {
+            counters.claim().doubt(Doubt.QOS0);
+        }
         if (replays != null) {
             replays.published(message, how);
         }
@@ -406,6 +413,7 @@ final class Bridge implements RunningUnit {
             partitions.close();
             ingressLoop.close();
             outbound.close();
+            counters.claim().stopped(partitions.queued() == 0 && !partitions.isAnyBroken());
         }
     }
 

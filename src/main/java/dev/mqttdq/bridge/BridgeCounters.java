@@ -1,12 +1,14 @@
 package dev.mqttdq.bridge;
 
 import dev.mqttdq.batch.BatchStats;
+import dev.mqttdq.bridge.complete.DeliveryClaim;
 import dev.mqttdq.bridge.status.ArrivalFieldWatch;
 import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BatchWatch;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BufferSnapshot;
+import dev.mqttdq.bridge.status.CompletenessReport;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.LiveFirstWatch;
 import dev.mqttdq.bridge.status.Losses;
@@ -29,6 +31,7 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.ArrivalField;
 import dev.mqttdq.message.TestMessage;
 import dev.mqttdq.mqtt.packet.RemoteException;
+import dev.mqttdq.status.Completeness.Doubt;
 import dev.mqttdq.status.WarningKind;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
@@ -66,8 +69,9 @@ final class BridgeCounters {
         Duration.ofSeconds(60)
     };
 
-    private final QueueCounters queue = new QueueCounters();
-    private final Losses losses = new Losses(queue);
+    private final DeliveryClaim claim;
+    private final QueueCounters queue;
+    private final Losses losses;
     private final ConcurrentMap<String, Long> retries = new ConcurrentHashMap<>();
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder exhaustedByCloses = new LongAdder();
@@ -89,11 +93,15 @@ final class BridgeCounters {
     private volatile OptionalLong drainDeadline = OptionalLong.empty();
     private volatile long setAside;
 
-    BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime, HoldLimits limits) {
+    BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime, HoldLimits limits, DeliveryClaim claim) {
+        this.claim = claim;
+        queue = new QueueCounters(claim);
+        losses = new Losses(queue);
         retainedOrder = new RetainedOrder(limits.recentTopics());
         this.nanoTime = nanoTime;
         this.registry = registry;
         source = new SourceMonitor(bridge, nanoTime);
+        source.registry().observe(claim::warned);
         batchWatch = new BatchWatch(bridge, source.registry());
         arrivalFields = new ArrivalFieldWatch(source.registry(), nanoTime);
         publishRate = new PublishRateWatch(source.registry(), nanoTime);
@@ -173,6 +181,10 @@ final class BridgeCounters {
         return tap;
     }
 
+    DeliveryClaim claim() {
+        return claim;
+    }
+
     QueueCounters queue() {
         return queue;
     }
@@ -233,6 +245,7 @@ final class BridgeCounters {
                 bytesSent,
                 exhaustedByCloses,
                 noSubscribers,
+                () -> claim.doubt(Doubt.UNHEARD),
                 context.sources().gateTo(remote),
                 this::batches,
                 context.systemClock(),
@@ -331,6 +344,7 @@ final class BridgeCounters {
                         source.echoes(),
                         source.deadlineGaps().toMillis()),
                 LinkReport.of(flow, bytesSent.sum()),
+                CompletenessReport.NONE,
                 settings.batch().isEnabled() || settings.unbatch() ? batches.get() : null,
                 null);
     }

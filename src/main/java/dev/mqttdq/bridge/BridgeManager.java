@@ -2,6 +2,7 @@ package dev.mqttdq.bridge;
 
 import dev.mqttdq.bridge.OpenOrphans.Session;
 import dev.mqttdq.bridge.OpenOrphans.Wanted;
+import dev.mqttdq.bridge.complete.ClaimFile;
 import dev.mqttdq.bridge.names.InheritedBacklog;
 import dev.mqttdq.bridge.names.RevertedRenames;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
@@ -348,7 +349,20 @@ final class BridgeManager extends LifecycleManager<ManagedBridge> implements Bri
     @Override
     protected boolean tidy() {
         boolean expired = expireCopies();
-        return followNameChange() && expired;
+        boolean forgotten = forgetClaimsOfRemoved();
+        return followNameChange() && expired && forgotten;
+    }
+
+    private boolean forgetClaimsOfRemoved() {
+        try {
+            if (context.mayPurge().getAsBoolean()) {
+                ClaimFile.deleteExcept(context.engine().catalog(), this::isConfigured);
+            }
+            return true;
+        } catch (StorageException e) {
+            log.warn("Cannot delete the complete period of a removed bridge: {}; retrying", e.getMessage());
+            return false;
+        }
     }
 
     /** Applies the answer to a change of the node name. Returns false while a bridge still waits for it. */

@@ -1,8 +1,11 @@
 package dev.mqttdq.bridge;
 
+import dev.mqttdq.bridge.complete.ClaimRules;
+import dev.mqttdq.bridge.complete.DeliveryClaim;
 import dev.mqttdq.bridge.names.InheritedBacklog;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
+import dev.mqttdq.bridge.status.CompletenessReport;
 import dev.mqttdq.bridge.status.Trend;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.NameChange.Answer;
@@ -57,6 +60,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     private final BridgeContext context;
     private final OpenOrphans orphans;
     private final BridgeCounters counters;
+    private final DeliveryClaim claim;
     private final MissingCopies missingCopies;
     private final Trend trend = new Trend();
     private volatile Configuration configuration;
@@ -89,7 +93,9 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         this.ending = ending;
         this.configuration = configuration;
         this.context = context;
-        counters = new BridgeCounters(name, context.meters(), context.nanoTime(), context.holdLimits());
+        claim = new DeliveryClaim(
+                name, context.engine().catalog(), context.messageClock(), context.nanoTime(), context.blockingTasks());
+        counters = new BridgeCounters(name, context.meters(), context.nanoTime(), context.holdLimits(), claim);
         missingCopies = new MissingCopies(name, context);
         directory = ownDirectory();
         pause = pauseOf(name, context.engine());
@@ -145,6 +151,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
             return false;
         }
         configuration = next;
+        prepareClaim(false);
         running.reconfigure(settings());
         log.info("{}: applied the new settings without reconnecting", this);
         return true;
@@ -165,6 +172,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
     void restartOutbound(Configuration next) {
         configuration = next;
         restoreConnectionLimits();
+        prepareClaim(false);
         Objects.requireNonNull(running()).restartOutbound(settings());
         log.info(
                 "{}: reconnecting to {} with the new settings; the source stays connected",
@@ -265,6 +273,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         } else {
             now = withLastKnownBacklog(unowned());
         }
+        now = now.with(CompletenessReport.of(claim.report(), claimObstacle()));
         Pause paused = isWanted() ? pause.get() : null;
         return trend.sample(
                 paused == null ? now : now.with(paused),
@@ -367,14 +376,31 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         context.engine().bridgeLogs().register(directory, name);
         takeOver(settings().renamedFrom());
         settleInheritedBacklog();
-        if (!context.engine().bridgeLogs().holdsQueue(directory)) {
+        boolean isNew = !context.engine().bridgeLogs().holdsQueue(directory);
+        if (isNew) {
             counters.startedEmpty();
         }
+        prepareClaim(isNew);
         new StoredSelections(context.engine().catalog())
                 .save(name, subscription().wanted());
         OrphanCopies.savePeriod(settings(), context.engine().catalog());
         missingCopies.opening(settings(), directory);
         return BridgePartitions.open(settings(), directory, context, counters.queue());
+    }
+
+    /** Tells the claim about the settings, before they take effect. */
+    private void prepareClaim(boolean isQueueNew) {
+        if (claimObstacle() == null) {
+            claim.prepare(configuration.nodeName(), directory, settings().queue(), isQueueNew);
+        } else {
+            claim.suspend();
+        }
+    }
+
+    private @Nullable String claimObstacle() {
+        return ClaimRules.obstacle(
+                settings(),
+                configuration.cluster().enabled() || context.engine().catalog().isShared());
     }
 
     /** Sets aside the backlog of a former node name, or acts on the operator's answer; see {@link InheritedBacklog}. */
@@ -484,6 +510,8 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         if (ending.test(queue)) {
             throw new StorageException(StorageException.Kind.LOCKED, "bridge '" + former + "' is still stopping");
         }
+        boolean isRename = !context.engine().bridgeLogs().holdsQueue(directory) && !isSetAsideByAnotherBridge(former);
+        claim.takeOver(former, queue, configuration.nodeName(), isRename);
         if (isSetAsideByAnotherBridge(former)) {
             // The bridge that set this queue aside is running again, and may have sent newer retained messages. Create
             // our own queue first, because adopted partitions are marked as recovered only if there is one.
@@ -553,6 +581,7 @@ final class ManagedBridge extends ManagedUnit<BridgePartitions, Bridge> {
         if (!context.mayPurge().getAsBoolean() || !isAgreed()) {
             return false;
         }
+        claim.suspend();
         // The counters give up the backlog even if the rename fails. If the bridge is then enabled again, its
         // partitions count the messages that they find.
         counters.queue().setBacklogAside();

@@ -12,11 +12,13 @@ import dev.mqttdq.response.BridgeSummary;
 import dev.mqttdq.response.FailedNode;
 import dev.mqttdq.response.Responses;
 import dev.mqttdq.response.StatusResponse;
+import dev.mqttdq.status.Completeness;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -131,11 +133,35 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
                     List.of("BATCHED", "SENT", "RECEIVED", "MESSAGES", "BYTES-BEFORE", "BYTES-AFTER", "GAPS"),
                     batched.stream().map(StatusCommand::batchRow));
         }
+        printPeriods(bridges);
         printLinks(bridges);
         if (!queues.isEmpty()) {
             terminal.out().println();
             QueuesCommand.table(queues, terminal);
         }
+    }
+
+    /** Prints the proof of delivery, unless no bridge makes a claim. */
+    private void printPeriods(List<BridgeSummary> bridges) {
+        if (bridges.stream().anyMatch(bridge -> bridge.completeFrom() != null)) {
+            terminal.out().println();
+            terminal.table(
+                    List.of("COMPLETE", "FROM", "UNTIL", "REASON"),
+                    bridges.stream().map(StatusCommand::periodRow));
+        }
+    }
+
+    private static List<String> periodRow(BridgeSummary bridge) {
+        if (bridge.completeReason() == null) {
+            String why = bridge.noClaim() == null ? "no period yet" : "no claim, because " + bridge.noClaim();
+            return Formats.cells(bridge.name(), "-", "-", why);
+        }
+        StringJoiner reason = new StringJoiner("; ");
+        reason.add(Completeness.Reason.of(bridge.completeReason()).description());
+        bridge.doubts()
+                .forEach((doubt, time) -> reason.add(
+                        "doubt at " + time + ": " + Completeness.Doubt.of(doubt).description()));
+        return Formats.cells(bridge.name(), bridge.completeFrom(), bridge.completeUntil(), reason);
     }
 
     private void printLinks(List<BridgeSummary> bridges) {

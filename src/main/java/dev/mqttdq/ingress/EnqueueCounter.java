@@ -5,7 +5,6 @@ import dev.mqttdq.message.ApplicationMessage;
 import dev.mqttdq.message.Printable;
 import dev.mqttdq.store.DropReason;
 import dev.mqttdq.store.QueueCounters;
-import dev.mqttdq.store.Settlement;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -60,8 +59,7 @@ public final class EnqueueCounter {
 
     /** Counts a drop that the configuration asks for, without logging it. */
     public void drop(DropReason reason) {
-        counters.enqueued(1);
-        counters.settled(Settlement.dropped(reason), 1);
+        counters.droppedOnArrival(reason);
     }
 
     /** Counts and logs a message that cannot be stored. */

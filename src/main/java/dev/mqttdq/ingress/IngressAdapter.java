@@ -13,9 +13,12 @@ import dev.mqttdq.ingress.session.stored.SessionStore;
 import dev.mqttdq.mqtt.ReceiveBudget;
 import dev.mqttdq.mqtt.client.ClientRuntime;
 import dev.mqttdq.mqtt.client.RenewedFiles;
+import dev.mqttdq.status.Completeness.Doubt;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +54,7 @@ public final class IngressAdapter extends SourceAdapter {
 
     private final SessionHandover sessions;
     private final MoveWatch moveWatch;
+    private final SourceLag lag;
 
     private volatile Duration deadline = Duration.ZERO;
 
@@ -87,6 +91,7 @@ public final class IngressAdapter extends SourceAdapter {
             receivers.add(previous);
             return previous;
         });
+        lag = new SourceLag(subscription.source());
         moveWatch = new MoveWatch(context, new CatchUp(subscription, context, receiver));
     }
 
@@ -252,8 +257,35 @@ public final class IngressAdapter extends SourceAdapter {
             if (isRunning()) {
                 sessions.check();
                 moveWatch.check(sessions);
+                reportProgress();
                 scheduleCheck();
             }
         });
+    }
+
+    @Override
+    SourceProgress progress() {
+        IngressState now = sessions.state();
+        Set<Doubt> doubts = EnumSet.noneOf(Doubt.class);
+        if (now.connected() && !now.subscribed() && now.problem() != null) {
+            doubts.add(Doubt.FILTER_REFUSED);
+        }
+        if (session().hasUndrainedSessions()) {
+            doubts.add(Doubt.SESSION_UNDRAINED);
+        }
+        if (!now.connected() && subscription.source().sessionExpiry().isZero()) {
+            doubts.add(Doubt.SESSION_LOST);
+        }
+        if (!now.subscribed()
+                || !sessions.isDone()
+                || receiver.isHolding()
+                || context.budget().isShut()) {
+            lag.interrupted();
+            return new SourceProgress(now.subscribed(), null, doubts);
+        }
+        Duration arrival =
+                lag.sample(loop.nanoTime(), receiver.arrivals(), session().keptUpAtNanos());
+        return new SourceProgress(
+                true, arrival == null ? null : withStorageLag(arrival, receiver.oldestSinceNanos()), doubts);
     }
 }

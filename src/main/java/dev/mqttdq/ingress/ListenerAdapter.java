@@ -21,6 +21,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -213,14 +215,26 @@ final class ListenerAdapter extends SourceAdapter implements PublishTarget {
 
     private void scheduleCheck() {
         loop.schedule(CHECK_INTERVAL, () -> {
-            List.copyOf(pending.values()).stream().findFirst().ifPresent(this::warnIfSlow);
+            oldestPendingNanos().ifPresent(this::warnIfSlow);
             blocking = !pending.isEmpty() && isFull();
             if (isRunning()) {
                 sources.setFull(subscription.bridge(), blocking);
                 reportBlockingFlow();
+                reportProgress();
                 scheduleCheck();
             }
         });
+    }
+
+    private Optional<Long> oldestPendingNanos() {
+        return List.copyOf(pending.values()).stream().findFirst();
+    }
+
+    /** The listener has no backlog: a publisher keeps each message until it is stored. */
+    @Override
+    SourceProgress progress() {
+        boolean open = state().subscribed();
+        return new SourceProgress(open, open ? withStorageLag(Duration.ZERO, oldestPendingNanos()) : null, Set.of());
     }
 
     private void reportBlockingFlow() {

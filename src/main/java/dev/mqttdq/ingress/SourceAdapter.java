@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +38,8 @@ public abstract class SourceAdapter extends MessageProducerSupport {
     private final RepeatedWarning slowStorage;
     private volatile Duration enqueueTimeout = Duration.ofSeconds(5);
     private volatile BooleanSupplier full = () -> false;
+    private volatile @Nullable Consumer<SourceProgress> progressObserver;
+    private volatile Duration commitInterval = Duration.ZERO;
 
     SourceAdapter(
             LocalSubscription subscription,
@@ -112,12 +115,38 @@ public abstract class SourceAdapter extends MessageProducerSupport {
 
     /** Collects messages for up to this long before they are stored. Call it before the start. */
     public void setCommitInterval(Duration interval) {
+        commitInterval = interval;
         window.setInterval(interval);
     }
 
     /** @param full whether a partition makes messages wait because it is at its size limit; must not block */
     public void observeFull(BooleanSupplier full) {
         this.full = full;
+    }
+
+    /** @param observer is called on the loop once a second while the flow runs, and must not block */
+    public void observeProgress(Consumer<SourceProgress> observer) {
+        progressObserver = observer;
+    }
+
+    /** Measures the flow's progress. It is called on the loop, once a second. */
+    abstract SourceProgress progress();
+
+    void reportProgress() {
+        Consumer<SourceProgress> observer = progressObserver;
+        if (observer != null) {
+            observer.accept(progress());
+        }
+    }
+
+    /**
+     * Adds the time that received messages may spend in memory to the lag of their arrival.
+     *
+     * @param waitingSinceNanos the arrival of the oldest message that is known not to be stored yet
+     */
+    Duration withStorageLag(Duration lag, Optional<Long> waitingSinceNanos) {
+        long waited = waitingSinceNanos.map(since -> loop.nanoTime() - since).orElse(0L);
+        return lag.plusNanos(Math.max(waited, commitInterval.toNanos()));
     }
 
     boolean isFull() {

@@ -29,6 +29,11 @@ public record BridgeSummary(
         long oldestAgeMs,
         @Nullable Instant drainedAt,
         @Nullable Instant fullAt,
+        @Nullable Instant completeFrom,
+        @Nullable Instant completeUntil,
+        @Nullable String completeReason,
+        Map<String, Instant> doubts,
+        @Nullable String noClaim,
         @Nullable BatchStats batches,
         Map<String, Long> linkBytes,
         Map<String, Long> linkBytesLastMonth) {

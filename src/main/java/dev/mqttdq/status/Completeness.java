@@ -54,6 +54,7 @@ public record Completeness(Instant from, Instant until, Reason reason, Map<Doubt
         SESSION_UNDRAINED("a former session was not drained"),
         SOURCE_DROPS("the source broker dropped messages"),
         FILTER_REFUSED("the source broker refused a filter"),
+        REFUSED("a message was refused or skipped on arrival"),
         QOS0("messages travelled with QoS 0"),
         UNHEARD("a message reached no subscriber"),
         OTHER("a doubt of a later release");

@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
@@ -26,11 +27,18 @@ public final class WarningRegistry {
     private final Map<WarningKind, RepeatedWarning> summaries = new EnumMap<>(WarningKind.class);
     private final Map<WarningKind, Long> loggedAtNanos = new EnumMap<>(WarningKind.class);
 
+    private Consumer<WarningKind> observer = kind -> {};
+
     /** @param subject the name with which each log line starts */
     public WarningRegistry(String subject, Logger log, LongSupplier nanoTime) {
         this.subject = subject;
         this.log = log;
         this.nanoTime = nanoTime;
+    }
+
+    /** @param observer is called whenever a warning is raised, and must not block */
+    public synchronized void observe(Consumer<WarningKind> observer) {
+        this.observer = observer;
     }
 
     /** Logs a warning, and shows it in place of any earlier one of its kind. */
@@ -45,6 +53,7 @@ public final class WarningRegistry {
     /** @param visible how long it is shown, if it is an event */
     public synchronized void raise(Warning warning, Duration visible) {
         log(warning);
+        observer.accept(kindOf(warning));
         raised.put(kindOf(warning), new Raised(warning, nanoTime.getAsLong() + visible.toNanos()));
     }
 

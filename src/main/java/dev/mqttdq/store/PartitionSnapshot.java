@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param limitBytes the present limit of {@code diskShare}, which may follow the free space; 0 if it is not open
  * @param liveBytes bytes of the unsettled records
  * @param firstOffset all messages before it are settled
+ * @param endOffset the offset of the next message
  * @param oldestArrivalMillis arrival of the oldest unsettled message, in milliseconds since the epoch; 0 for none
  * @param problem why the partition cannot store now, or what it lost when it was opened; null if there is no problem
  * @param broken whether it cannot store now
@@ -36,6 +37,7 @@ public record PartitionSnapshot(
         long limitBytes,
         long liveBytes,
         long firstOffset,
+        long endOffset,
         long oldestArrivalMillis,
         @Nullable String problem,
         boolean broken) {
@@ -50,6 +52,6 @@ public record PartitionSnapshot(
     }
 
     public static PartitionSnapshot empty(@Nullable String problem, boolean broken) {
-        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
+        return new PartitionSnapshot(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, problem, broken);
     }
 }

@@ -27,6 +27,7 @@ public final class QueueCounters {
 
     private final LongAdder skippedOutcomes = new LongAdder();
     private final EvictionObserver evictions;
+    private final LossObserver losses;
 
     /** Learns of each message that a limit removes, on the partition's thread. It must not block. */
     public interface EvictionObserver {
@@ -35,11 +36,28 @@ public final class QueueCounters {
     }
 
     public QueueCounters() {
-        this((reason, group) -> {});
+        this(LossObserver.NONE);
     }
 
     public QueueCounters(EvictionObserver evictions) {
         this.evictions = evictions;
+        losses = LossObserver.NONE;
+    }
+
+    public QueueCounters(LossObserver losses) {
+        this.losses = losses;
+        evictions = (reason, group) -> {};
+    }
+
+    public LossObserver losses() {
+        return losses;
+    }
+
+    /** Counts a received message that is dropped instead of being stored. */
+    public void droppedOnArrival(DropReason reason) {
+        losses.notStored(reason);
+        enqueued(1);
+        settled(Settlement.dropped(reason), 1);
     }
 
     /** Messages that left a queue with an {@code outcome_queue} without a stored outcome. */

@@ -2,17 +2,29 @@ package dev.mqttdq.bridge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.bridge.complete.DeliveryClaim;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.egress.flow.HoldLimits;
+import dev.mqttdq.store.disk.file.DiskCatalog;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class BridgeCountersWarningsTest {
 
-    private final BridgeCounters counters =
-            new BridgeCounters("b", new SimpleMeterRegistry(), () -> 0, HoldLimits.of(MemoryBudget.OF_PROCESS));
+    private BridgeCounters counters;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        DeliveryClaim claim =
+                new DeliveryClaim("b", new DiskCatalog(directory), InstantSource.system(), () -> 0, Runnable::run);
+        counters = new BridgeCounters("b", new SimpleMeterRegistry(), () -> 0, HoldLimits.of(MemoryBudget.OF_PROCESS), claim);
+    }
 
     @Test
     void anErrorOnALoopIsTheStatusUntilTheBridgeIsRebuilt() {

@@ -5,6 +5,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Losing;
 import dev.mqttdq.bridge.status.BufferSnapshot;
+import dev.mqttdq.bridge.status.CompletenessReport;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.bridge.status.MessageCounts;
@@ -260,6 +261,7 @@ public final class BridgeSnapshotBuilder {
                 false,
                 new SourceReport(warnings, 0, 0, 0, 0),
                 LinkReport.NONE,
+                CompletenessReport.NONE,
                 null,
                 null);
         return paused ? snapshot.with(new Pause(Instant.parse("2026-01-15T09:00:00Z"), "ann")) : snapshot;

@@ -332,6 +332,7 @@ class ConnectorTest {
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),
+                        () -> {},
                         () -> true,
                         stats -> {},
                         InstantSource.system(),

@@ -431,6 +431,7 @@ public final class MemoryQueue implements PartitionQueue {
                 0,
                 firstOffset,
                 0,
+                0,
                 null,
                 false);
     }

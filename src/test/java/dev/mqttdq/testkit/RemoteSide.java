@@ -84,6 +84,7 @@ public final class RemoteSide implements AutoCloseable {
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),
+                        () -> {},
                         () -> true,
                         stats -> {},
                         InstantSource.system(),

@@ -5,6 +5,7 @@ import dev.mqttdq.batch.BatchStats;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.bridge.status.BufferSnapshot;
+import dev.mqttdq.bridge.status.CompletenessReport;
 import dev.mqttdq.cluster.view.ClusterView;
 import dev.mqttdq.config.ConfigurationState;
 import dev.mqttdq.config.settings.MessageQueueSettings;
@@ -78,6 +79,11 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                             Map.entry(limit.label(), limit == bridge.link().bottleneck() ? 1L : 0L))
                     .toList(),
             Entry::getKey);
+    private static final Each<CompletenessReport> CLAIM = BRIDGE.its(BridgeSnapshot::completeness);
+    private static final Each<String> CLAIM_REASON = CLAIM.each(
+            "reason", claim -> Stream.ofNullable(claim.completeReason()).toList(), Function.identity());
+    private static final Each<Entry<String, Instant>> DOUBT =
+            CLAIM.each("kind", claim -> List.copyOf(claim.doubts().entrySet()), Entry::getKey);
     private static final Each<Entry<String, Long>> RETRY_REASON = BRIDGE.each(
             "reason",
             bridge -> Stream.of(RemoteException.Reason.values())
@@ -199,6 +205,24 @@ public record Series<T>(Each<T> each, String name, String help, ToDoubleFunction
                     "mqtt_dq_bridge_no_subscribers_total",
                     "Published messages that the remote accepted without a matching subscriber (MQTT 5)",
                     bridge -> bridge.counts().noSubscribers()),
+            CLAIM.its(CompletenessReport::completeFrom)
+                    .series(
+                            "mqtt_dq_bridge_complete_from_timestamp_seconds",
+                            "Start of the period in which the destination has confirmed every stored message",
+                            Instant::getEpochSecond),
+            CLAIM.its(CompletenessReport::completeUntil)
+                    .series(
+                            "mqtt_dq_bridge_complete_until_timestamp_seconds",
+                            "End of the period in which the destination has confirmed every stored message",
+                            Instant::getEpochSecond),
+            CLAIM_REASON.series(
+                    "mqtt_dq_bridge_complete_reason",
+                    "1 for the reason why that period does not begin earlier",
+                    any -> 1),
+            DOUBT.series(
+                    "mqtt_dq_bridge_doubt_timestamp_seconds",
+                    "Last time of an event that may have cost messages before they were stored, or after they were confirmed",
+                    doubt -> doubt.getValue().getEpochSecond()),
             BRIDGE.series(
                     "mqtt_dq_bridge_sent_first_total",
                     "Messages that live_first has sent ahead of a backlog",

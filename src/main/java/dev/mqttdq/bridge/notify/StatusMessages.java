@@ -2,11 +2,13 @@ package dev.mqttdq.bridge.notify;
 
 import dev.mqttdq.bridge.BridgeOperations;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
+import dev.mqttdq.bridge.status.CompletenessReport;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.RuntimeWarnings;
 import dev.mqttdq.config.reload.ConfigurationDiff;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.MqttDqProperties;
+import dev.mqttdq.config.settings.BridgeSettings;
 import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.Profile;
@@ -257,7 +259,11 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             if (!fallbacks.isEmpty()) {
                 message.put("fallback", String.join("; ", fallbacks));
             }
-            message.put("bridges", now.stream().map(StatusMessages::bridge).toList());
+            message.put(
+                    "bridges",
+                    now.stream()
+                            .map(bridge -> bridge(bridge, properties.current()))
+                            .toList());
             return JSON.writeValueAsBytes(message);
         }
 
@@ -285,7 +291,13 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
             try {
                 if (!recipients.isEmpty()) {
                     CountDownLatch finished = new CountDownLatch(recipients.size());
-                    loop.execute(() -> recipients.forEach(recipient -> recipient.sendLast(next, finished::countDown)));
+                    loop.execute(() -> {
+                        if (next == null) {
+                            // Headquarters would otherwise lack the time since the last report until the next start.
+                            send(Channel.STATUS, online(bridges.bridges()));
+                        }
+                        recipients.forEach(recipient -> recipient.sendLast(next, finished::countDown));
+                    });
                     if (!finished.await(STOP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
                         log.warn("The last status message was not acknowledged within {} s", STOP_TIMEOUT.toSeconds());
                     }
@@ -308,7 +320,7 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         return reason == null && bridge.paused() ? "Paused by an operator" : reason;
     }
 
-    private static Map<String, Object> bridge(BridgeSnapshot bridge) {
+    private static Map<String, Object> bridge(BridgeSnapshot bridge, Configuration configuration) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", bridge.name());
         fields.put("status", bridge.status().label());
@@ -319,6 +331,29 @@ final class StatusMessages implements SmartLifecycle, DataPath, ConfigurationLis
         fields.put("publish", bridge.counts().publish());
         fields.put("drop", bridge.counts().drop());
         fields.put("dead_letters", bridge.losses().deadLetters());
+        if (bridge.completeness().noClaim() == null) {
+            fields.put("complete", period(bridge.completeness()));
+        }
+        BridgeSettings settings = configuration.bridges().get(bridge.name());
+        if (settings != null && settings.renamedFrom() != null) {
+            fields.put("renamed_from", settings.renamedFrom());
+        }
+        return fields;
+    }
+
+    /** Its times are epoch seconds, because each report repeats them, often on a metered link. */
+    private static Map<String, Object> period(CompletenessReport claim) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        if (claim.completeFrom() != null && claim.completeUntil() != null) {
+            fields.put("from", claim.completeFrom().getEpochSecond());
+            fields.put("until", claim.completeUntil().getEpochSecond());
+            fields.put("reason", claim.completeReason());
+        }
+        if (!claim.doubts().isEmpty()) {
+            Map<String, Long> doubts = new LinkedHashMap<>();
+            claim.doubts().forEach((doubt, time) -> doubts.put(doubt, time.getEpochSecond()));
+            fields.put("doubts", doubts);
+        }
         return fields;
     }
 }

@@ -79,6 +79,7 @@ import tools.jackson.databind.annotation.JsonNaming;
     "oldest_age_ms",
     "disk_bytes",
     "limit_bytes",
+    "completeness",
     "losses",
     "source_report",
     "link",
@@ -104,6 +105,7 @@ public record BridgeSnapshot(
         boolean incomplete,
         @JsonUnwrapped SourceReport sourceReport,
         @JsonUnwrapped LinkReport link,
+        @JsonUnwrapped CompletenessReport completeness,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable BatchStats batches,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String owner) {
 
@@ -141,6 +143,7 @@ public record BridgeSnapshot(
                 incomplete || other.incomplete,
                 sourceReport.plus(other.sourceReport),
                 link.plus(other.link),
+                completeness.plus(other.completeness),
                 either(batches, other.batches, BatchStats::plus),
                 owner == null ? other.owner : owner);
     }
@@ -267,6 +270,10 @@ public record BridgeSnapshot(
                 BridgeSnapshot.class, this, Map.of("paused", true, "pause", current, "sourceReport", report));
     }
 
+    public BridgeSnapshot with(CompletenessReport claim) {
+        return Records.copy(BridgeSnapshot.class, this, Map.of("completeness", claim));
+    }
+
     BridgeSnapshot with(BacklogForecast next) {
         return Records.copy(BridgeSnapshot.class, this, Map.of("outlook", next));
     }
@@ -291,6 +298,7 @@ public record BridgeSnapshot(
                 true,
                 SourceReport.NONE,
                 LinkReport.NONE,
+                CompletenessReport.NONE,
                 null,
                 null);
     }

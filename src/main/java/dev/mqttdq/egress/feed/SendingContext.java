@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the name of this instance in a cluster; null otherwise
  * @param exhaustedByCloses counts the messages whose last allowed attempt ended with the connection
  * @param noSubscribers counts the messages that were delivered with the reason code "No matching subscribers"
+ * @param subscriberMissed is called for those of them that were expected to have a subscriber
  * @param batches receives the statistics of each batch that is sent
  * @param systemClock for the times that the remote sees
  * @param delivered receives each delivered message, in order per topic
@@ -47,6 +48,7 @@ public record SendingContext(
         LongAdder bytesSent,
         LongAdder exhaustedByCloses,
         LongAdder noSubscribers,
+        Runnable subscriberMissed,
         SendGate gate,
         Consumer<BatchStats> batches,
         InstantSource systemClock,

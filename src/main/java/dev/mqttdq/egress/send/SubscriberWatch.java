@@ -72,6 +72,9 @@ final class SubscriberWatch {
      */
     private boolean lostAfterWait;
 
+    /** Whether a known topic has missed its subscriber, and no message has found one since. */
+    private boolean isSubscriberMissing;
+
     SubscriberWatch(
             Sender.Parts parts,
             BridgeSettings settings,
@@ -223,6 +226,7 @@ final class SubscriberWatch {
     void accepted(Delivery delivery, long nowNanos) {
         unheard.accepted(delivery, overtaken -> {
             outcomes.countNoSubscribers(1);
+            context.sending().subscriberMissed().run();
             outcomes.published(overtaken.feed, overtaken.message, overtaken.sentAtNanos(), overtaken.record());
         });
         // Nothing is learned from a test message, because its subscriber is the test itself, which does not come back.
@@ -232,6 +236,11 @@ final class SubscriberWatch {
     }
 
     private void learn(Delivery delivery, long nowNanos) {
+        // A topic stops being known after a wait in vain, but its later messages are lost just the same.
+        isSubscriberMissing = delivery.hadNoSubscribers() && (isSubscriberMissing || isKnown(delivery));
+        if (isSubscriberMissing) {
+            context.sending().subscriberMissed().run();
+        }
         lostAfterWait |= failedAtNanos != null && delivery.hadNoSubscribers();
         if (!delivery.hadNoSubscribers() && !found) {
             found = true;

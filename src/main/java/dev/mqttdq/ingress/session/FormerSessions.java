@@ -173,6 +173,10 @@ final class FormerSessions {
         releaseHeld();
     }
 
+    boolean hasUndrained() {
+        return !load().isEmpty();
+    }
+
     private List<UndrainedSession> load() {
         long modifications = servers.modifications();
         if (modifications != loadedModifications) {

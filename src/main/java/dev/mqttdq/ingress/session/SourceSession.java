@@ -241,6 +241,16 @@ public final class SourceSession
         return intake.arrivals();
     }
 
+    /** When the broker was last taken to have no backlog for this session; null if it may have one. */
+    public @Nullable Long keptUpAtNanos() {
+        return context.store().keptUpAtNanos(subscription.clientId());
+    }
+
+    /** Whether a session at another server may hold messages. */
+    public boolean hasUndrainedSessions() {
+        return former != null && former.hasUndrained();
+    }
+
     boolean isConnectingOrConnected() {
         return scope != null || supervisor.isConnecting();
     }

@@ -62,12 +62,14 @@ final class DispatchedMessages {
      * The metadata of a dispatched message.
      *
      * @param bytes the size of its record
+     * @param isReceived see {@link StoredRecord#isReceived}
      * @param outdated why it is dropped if it is released; null if it is still valid
      */
     record Dispatch(
             long rank,
             int bytes,
             long arrivedAtMillis,
+            boolean isReceived,
             @Nullable DropReason outdated) {}
 
     DispatchedMessages(Settlements settled) {
@@ -150,7 +152,8 @@ final class DispatchedMessages {
     /** Dispatches a message although earlier ones may never have been dispatched. Those stay due. */
     void addAhead(long rank, StoredRecord record) {
         long offset = record.offset();
-        Dispatch earlier = byOffset.put(offset, new Dispatch(rank, record.size(), record.arrivedAtMillis(), null));
+        Dispatch earlier = byOffset.put(
+                offset, new Dispatch(rank, record.size(), record.arrivedAtMillis(), record.isReceived(), null));
         Assert.state(earlier == null, "a message is dispatched twice");
         if (retried.remove(rank)) {
             retriedNext = false;
@@ -217,7 +220,10 @@ final class DispatchedMessages {
     boolean markOutdated(long offset, DropReason reason) {
         Dispatch message = byOffset.get(offset);
         if (message != null) {
-            byOffset.put(offset, new Dispatch(message.rank(), message.bytes(), message.arrivedAtMillis(), reason));
+            byOffset.put(
+                    offset,
+                    new Dispatch(
+                            message.rank(), message.bytes(), message.arrivedAtMillis(), message.isReceived(), reason));
         }
         return message != null;
     }

@@ -2,6 +2,7 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LossObserver;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.PartitionSnapshot;
 import dev.mqttdq.store.QueueCounters;
@@ -52,6 +53,10 @@ final class LogWriter {
         counters = context.counters();
         content = new PartitionContent(context, settings, log);
         unrecorded = content.unrecorded();
+        if (log.lostRecords() > 0 || log.problem() != null) {
+            // Damage can also lose messages whose number is unknown.
+            counters.losses().losing(DropReason.CORRUPT, LossObserver.UNKNOWN_TIME);
+        }
         long found = log.totals().messages() + log.lostRecords();
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), 0, log.lostRecords());
         try {
@@ -225,6 +230,7 @@ final class LogWriter {
                 sizeLimit(),
                 left.bytes(),
                 log.settled().low(),
+                log.endOffset(),
                 content.oldestArrivalMillis(),
                 problem == null ? content.indexes().problem() : problem,
                 failure != null);

@@ -2,6 +2,7 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
+import dev.mqttdq.store.LossObserver;
 import dev.mqttdq.store.PartitionId;
 import dev.mqttdq.store.PartitionSettings;
 import dev.mqttdq.store.Settlement;
@@ -47,6 +48,7 @@ final class PartitionContent {
     private final PartitionIndexes indexes;
     private final SupersededMessages superseded;
     private final NewMessages newMessages;
+    private final LossObserver losses;
     private PartitionSettings settings;
 
     /** Whether the last dispatch stopped at {@link #MAX_SKIPPED}, so that more messages may be due already. */
@@ -63,6 +65,7 @@ final class PartitionContent {
         this.settings = settings;
         this.clock = context.clock();
         this.stalls = context.stalls();
+        this.losses = context.counters().losses();
         this.newMessages = new NewMessages(log.settled(), clock);
         this.superseded = new SupersededMessages(dispatched);
         this.indexes = new PartitionIndexes(context, settings, this, log, dispatched);
@@ -96,7 +99,7 @@ final class PartitionContent {
     /** Drops a message now if it is queued. If it is dispatched, it is dropped only when its reader releases it. */
     void dropWhenQueued(long offset, int bytes, DropReason reason) {
         if (!dispatched.markOutdated(offset, reason) && !settled.contains(offset)) {
-            markSettled(offset, bytes, Settlement.dropped(reason), false);
+            markSettled(offset, bytes, LossObserver.UNKNOWN_TIME, Settlement.dropped(reason), false);
         }
     }
 
@@ -307,7 +310,7 @@ final class PartitionContent {
     }
 
     private void drop(StoredRecord record, DropReason reason) {
-        markSettled(record.offset(), record.size(), Settlement.dropped(reason), false);
+        markSettled(record, Settlement.dropped(reason));
     }
 
     /**
@@ -351,7 +354,7 @@ final class PartitionContent {
         for (long offset : offsets) {
             StoredRecord record = dispatched.get(offset) == null ? unsettledRecord(offset) : null;
             if (record != null) {
-                markSettled(offset, record.size(), settlement, false);
+                markSettled(record, settlement);
                 count++;
             }
         }
@@ -387,7 +390,7 @@ final class PartitionContent {
     void settle(long offset, Settlement settlement) {
         DispatchedMessages.Dispatch message = dispatched.remove(offset);
         if (message != null) {
-            markSettled(offset, message.bytes(), settlement, true);
+            markSettled(offset, message, settlement);
         }
         // The message's group is unblocked even if the message was dropped while the reader had it.
         indexes.returned(offset);
@@ -491,6 +494,7 @@ final class PartitionContent {
     }
 
     private void lose(long from, long to) {
+        losses.losing(DropReason.CORRUPT, LossObserver.UNKNOWN_TIME);
         long lost = log.lose(from, to);
         settled.lost(from, to, lost);
         int gone = dispatched.remove(from, to);
@@ -501,7 +505,22 @@ final class PartitionContent {
         unrecorded.add(Settlement.dropped(DropReason.CORRUPT), gone, lost - gone);
     }
 
-    private void markSettled(long offset, int bytes, Settlement settlement, boolean wasDispatched) {
+    private void markSettled(StoredRecord queued, Settlement settlement) {
+        long storedAt = storedAt(queued.arrivedAtMillis(), queued.isReceived());
+        markSettled(queued.offset(), queued.size(), storedAt, settlement, false);
+    }
+
+    private void markSettled(long offset, DispatchedMessages.Dispatch message, Settlement settlement) {
+        long storedAt = storedAt(message.arrivedAtMillis(), message.isReceived());
+        markSettled(offset, message.bytes(), storedAt, settlement, true);
+    }
+
+    /** Messages that were imported, resent or recovered from another bridge keep an earlier arrival time. */
+    private long storedAt(long arrivedAtMillis, boolean isReceived) {
+        return isReceived && !settings.recovered() ? arrivedAtMillis : LossObserver.UNKNOWN_TIME;
+    }
+
+    private void markSettled(long offset, int bytes, long storedAt, Settlement settlement, boolean wasDispatched) {
         Assert.state(offset < log.endOffset(), "a message is settled that was not appended");
         Assert.state(offset >= settled.low(), "a message is settled twice");
         // The messages that this one has replaced are settled first. After a restart, only this message would show that
@@ -509,8 +528,11 @@ final class PartitionContent {
         for (long older : superseded.takeOlderThan(offset)) {
             DispatchedMessages.Dispatch message = dispatched.remove(older);
             if (message != null) {
-                markSettled(older, message.bytes(), Settlement.dropped(DropReason.REPLACED), true);
+                markSettled(older, message, Settlement.dropped(DropReason.REPLACED));
             }
+        }
+        if (settlement instanceof Settlement.Dropped dropped) {
+            losses.losing(dropped.reason(), storedAt);
         }
         limits.settled(offset, offset + 1);
         dispatched.forgetDeferred(offset, offset + 1);

@@ -2,7 +2,6 @@ package dev.mqttdq.store.partition;
 
 import dev.mqttdq.store.Append;
 import dev.mqttdq.store.DropReason;
-import dev.mqttdq.store.Settlement;
 import dev.mqttdq.store.StorageException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -47,8 +46,7 @@ final class PendingAppends {
             appends.add(message);
             return;
         }
-        context.counters().enqueued(1);
-        context.counters().settled(Settlement.dropped(DropReason.TOO_LARGE), 1);
+        context.counters().droppedOnArrival(DropReason.TOO_LARGE);
         StorageException refused = new StorageException(
                 StorageException.Kind.TOO_LARGE,
                 "a message of " + bytes + " bytes exceeds the limit of " + largestRecordBytes + " bytes; raise -Xmx");

@@ -43,6 +43,7 @@ public final class RecordCodec {
 
     private static final byte VERSION = 1;
     static final int ARRIVAL_AT = 1;
+    private static final int FLAGS_AT = ARRIVAL_AT + Long.BYTES;
 
     /** The shortest body: no topic, no payload. */
     static final int SMALLEST_BYTES = RecordSize.FIXED_BYTES + 4;
@@ -148,6 +149,17 @@ public final class RecordCodec {
             throw new StorageException(
                     StorageException.Kind.CORRUPT, "a record of " + length + " bytes cannot be decoded", e);
         }
+    }
+
+    /** Reads only the key of a record; null if it has none, or if it is corrupt, which {@link #decode} reports. */
+    static @Nullable String key(byte[] bytes, int from, int length) {
+        int keyAt = from + FLAGS_AT + 1 + Integer.BYTES;
+        if ((bytes[from + FLAGS_AT] & KEY) == 0) {
+            return null;
+        }
+        int keyBytes = ByteBuffer.wrap(bytes).getInt(keyAt - Integer.BYTES);
+        boolean fits = keyBytes >= 0 && keyBytes <= from + length - keyAt;
+        return fits ? new String(bytes, keyAt, keyBytes, StandardCharsets.UTF_8) : null;
     }
 
     private static MessageProperties decodeProperties(ByteBuffer source) {

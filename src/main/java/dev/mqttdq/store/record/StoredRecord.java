@@ -1,5 +1,6 @@
 package dev.mqttdq.store.record;
 
+import dev.mqttdq.store.Origin;
 import dev.mqttdq.store.StoredMessage;
 import java.nio.ByteBuffer;
 
@@ -20,6 +21,11 @@ public record StoredRecord(long offset, byte[] bytes, int from, int length) {
     /** Arrival in milliseconds since the epoch, without decoding the rest. */
     public long arrivedAtMillis() {
         return ByteBuffer.wrap(bytes).getLong(from + RecordCodec.ARRIVAL_AT);
+    }
+
+    /** Whether it came from a bridge's source, and so was stored at its arrival time, unlike an import or a resend. */
+    public boolean isReceived() {
+        return Origin.of(RecordCodec.key(bytes, from, length)) instanceof Origin.Received;
     }
 
     public StoredMessage decode() {

@@ -99,6 +99,7 @@ class StatusRulesTest {
                     !clusterComplete,
                     SourceReport.NONE,
                     LinkReport.NONE,
+                    CompletenessReport.NONE,
                     null,
                     null);
         }

@@ -10,6 +10,7 @@ import dev.mqttdq.bridge.status.BacklogForecast;
 import dev.mqttdq.bridge.status.BridgeFinding;
 import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeSnapshot.Local;
+import dev.mqttdq.bridge.status.CompletenessReport;
 import dev.mqttdq.bridge.status.LinkReport;
 import dev.mqttdq.bridge.status.LossReport;
 import dev.mqttdq.bridge.status.MessageCounts;
@@ -109,6 +110,7 @@ class NodeCodecTest {
                         false,
                         SourceReport.NONE,
                         LinkReport.NONE,
+                        CompletenessReport.NONE,
                         null,
                         null));
     }

@@ -99,6 +99,6 @@ class DrainPaceTest {
     }
 
     private PartitionSnapshot snapshotOfBacklog() {
-        return new PartitionSnapshot(backlog, 0, backlog, 0, 0, 0, 0, 0, 0, 0, 0, oldestMillis, null, false);
+        return new PartitionSnapshot(backlog, 0, backlog, 0, 0, 0, 0, 0, 0, 0, 0, 0, oldestMillis, null, false);
     }
 }

@@ -88,6 +88,7 @@ class DeliveryTest {
                     new LongAdder(),
                     new LongAdder(),
                     new LongAdder(),
+                    () -> {},
                     () -> true,
                     stats -> {},
                     InstantSource.system(),
