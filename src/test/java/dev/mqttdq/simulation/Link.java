@@ -82,6 +82,10 @@ final class Link {
         return connection;
     }
 
+    State state() {
+        return state;
+    }
+
     /** A connection that has lost bytes stays dead after the link recovers, as behind a NAT that has forgotten it. */
     void setState(State next) {
         state = next;

@@ -138,6 +138,7 @@ final class PublishingSite implements AutoCloseable {
                         new LongAdder(),
                         new LongAdder(),
                         new LongAdder(),
+                        () -> {},
                         () -> true,
                         stats -> {},
                         scheduler.clock(),

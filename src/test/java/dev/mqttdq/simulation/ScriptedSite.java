@@ -7,6 +7,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.config.Configuration;
 import dev.mqttdq.config.reload.ConfigurationListener;
 import dev.mqttdq.config.reload.ConfigurationSources;
+import dev.mqttdq.egress.deadletter.QueueContents;
 import dev.mqttdq.lifecycle.Drainable;
 import dev.mqttdq.lifecycle.Flows;
 import dev.mqttdq.listener.ListenerAssembly;
@@ -352,6 +353,25 @@ final class ScriptedSite implements AutoCloseable {
         disk.reboot();
         rebooted = true;
         List.of(uplink, loopback).forEach(link -> link.setState(Link.State.UP));
+    }
+
+    /** Ends the process at once. A power failure also undoes the writes that were not durable. */
+    void kill(boolean powerFails) {
+        lastWriteMillis = systemClock == null ? 0 : systemClock.millis();
+        if (powerFails) {
+            disk.failPower();
+        } else {
+            disk.endProcess();
+        }
+        reboot();
+    }
+
+    QueueContents contents(String bridge) {
+        return bridges.operations().contents(bridge);
+    }
+
+    MessageClock messageClock() {
+        return messageClock;
     }
 
     private Path data() {
