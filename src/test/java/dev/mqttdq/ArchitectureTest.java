@@ -96,6 +96,7 @@ class ArchitectureTest {
             Map.entry("egress.send", List.of("RemotePublisher", "RemoteTopics")),
             Map.entry("egress.batch", List.of()),
             Map.entry("bridge.retained", List.of()),
+            Map.entry("bridge.complete", List.of()),
             Map.entry("queues.dispatch", List.of("CloseCause", "QueueSubscriptions", "QueueTopic")),
             Map.entry("cluster.owners", List.of("BridgeOwners")),
             Map.entry("cluster.kubernetes", List.of("Membership")),

@@ -93,7 +93,8 @@ final class BridgeCounters {
     private volatile OptionalLong drainDeadline = OptionalLong.empty();
     private volatile long setAside;
 
-    BridgeCounters(String bridge, MeterRegistry registry, LongSupplier nanoTime, HoldLimits limits, DeliveryClaim claim) {
+    BridgeCounters(
+            String bridge, MeterRegistry registry, LongSupplier nanoTime, HoldLimits limits, DeliveryClaim claim) {
         this.claim = claim;
         queue = new QueueCounters(claim);
         losses = new Losses(queue);

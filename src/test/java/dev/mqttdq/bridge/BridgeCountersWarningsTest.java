@@ -23,7 +23,8 @@ class BridgeCountersWarningsTest {
     void create(@TempDir Path directory) {
         DeliveryClaim claim =
                 new DeliveryClaim("b", new DiskCatalog(directory), InstantSource.system(), () -> 0, Runnable::run);
-        counters = new BridgeCounters("b", new SimpleMeterRegistry(), () -> 0, HoldLimits.of(MemoryBudget.OF_PROCESS), claim);
+        counters = new BridgeCounters(
+                "b", new SimpleMeterRegistry(), () -> 0, HoldLimits.of(MemoryBudget.OF_PROCESS), claim);
     }
 
     @Test
