@@ -30,6 +30,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -136,6 +137,9 @@ public final class PartitionFeed {
     private boolean polling;
     private boolean pollingLive;
     private boolean withdrawingPolls;
+
+    /** The results of polls that the store's thread has handed over, and that the loop has not taken yet. */
+    private final AtomicInteger pendingResults = new AtomicInteger();
 
     /** Whether the history is old, so that new messages go first. Only {@code live_first} sets it. */
     private boolean draining;
@@ -333,7 +337,8 @@ public final class PartitionFeed {
     public boolean endArrivalIntervals(LongSupplier nowMillis) {
         if (thinning.size() > 0 && readAhead.isEmpty()) {
             PartitionSnapshot stored = queue.snapshot();
-            if (stored.buffered() <= stored.deferred()) {
+            // The store counts a result as dispatched once it has handed it over, so read the snapshot first.
+            if (stored.buffered() <= stored.deferred() && pendingResults.get() == 0) {
                 thinning.caughtUp(
                         nowMillis.getAsLong(), settings.get().topicInterval().toMillis());
             }
@@ -394,7 +399,13 @@ public final class PartitionFeed {
         }
         polling = true;
         int requested = generation;
-        queue.poll(batch, room, messages -> loop.execute(() -> polled(requested, messages)));
+        queue.poll(batch, room, messages -> {
+            pendingResults.incrementAndGet();
+            loop.execute(() -> {
+                pendingResults.decrementAndGet();
+                polled(requested, messages);
+            });
+        });
     }
 
     /**

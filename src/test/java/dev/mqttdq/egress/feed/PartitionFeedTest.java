@@ -86,6 +86,25 @@ class PartitionFeedTest {
     }
 
     @Test
+    void aTopicIntervalDoesNotEndWhileTheRestOfTheBacklogIsOnItsWayFromTheStore() {
+        settings = BridgeSettingsBuilder.to(1).topicInterval(SOON).build(Path.of(""));
+        long muchLater = NEVER.toMillis();
+        append("a", "a");
+        assertThat(take(1)).containsExactly("0a");
+        assertNothingToSend();
+
+        run(() -> {
+            // The store serves the open poll at once, but the loop takes the result only after this task.
+            append("a");
+            feed.endArrivalIntervals(() -> muchLater);
+        });
+
+        assertNothingToSend();
+        run(() -> feed.endArrivalIntervals(() -> muchLater));
+        assertThat(take(1)).containsExactly("2a");
+    }
+
+    @Test
     void readsAheadNoMoreThanABatch() {
         append(topics(200));
 
