@@ -1,15 +1,18 @@
 package dev.mqttdq.cli;
 
+import dev.mqttdq.cli.support.CommandFailure;
 import dev.mqttdq.cli.support.ExitCode;
 import dev.mqttdq.cli.support.Formats;
 import dev.mqttdq.cli.support.Json;
 import dev.mqttdq.cli.support.ServiceClient;
 import dev.mqttdq.cli.support.ServiceCommand;
 import dev.mqttdq.cli.support.Terminal;
+import dev.mqttdq.response.FleetDayResponse;
 import dev.mqttdq.response.FleetResponse;
 import dev.mqttdq.response.Responses;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -53,12 +56,34 @@ final class FleetCommand extends ServiceCommand implements Callable<Integer> {
     @Nullable
     String remove;
 
+    @Option(
+            names = "--complete",
+            paramLabel = "DATE",
+            description =
+                    "List the sites that have not delivered all messages of a day: YYYY-MM-DD, yesterday or today,"
+                            + " in your time zone. Exits with 3 if there is one.")
+    @Nullable
+    String complete;
+
+    @Option(names = "--bridge", paramLabel = "NAME", description = "With --complete: check only this bridge.")
+    String bridge = "";
+
+    @Option(names = "--strict", description = "With --complete: exit with 3 also for a doubt.")
+    boolean strict;
+
     FleetCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
     public Integer call() {
+        if (complete != null) {
+            rejectIf(
+                    remove != null || !status.isEmpty() || !sort.isEmpty(),
+                    "--complete cannot be combined with --remove, --status or --sort.");
+            return checkDay(complete);
+        }
+        rejectIf(strict || !bridge.isEmpty(), "--bridge and --strict need --complete.");
         if (remove != null) {
             service().send("DELETE", ServiceClient.BRIDGE_API + "/fleet?name=" + ServiceClient.encode(remove), null);
             terminal.out()
@@ -83,6 +108,47 @@ final class FleetCommand extends ServiceCommand implements Callable<Integer> {
             return ExitCode.REMAINS;
         }
         return ExitCode.OK;
+    }
+
+    private static void rejectIf(boolean invalid, String message) {
+        if (invalid) {
+            throw new CommandFailure(ExitCode.USAGE, message);
+        }
+    }
+
+    private int checkDay(String date) {
+        // The API would read an empty date, as from an unset shell variable, as yesterday.
+        rejectIf(date.isEmpty(), "--complete needs a date, yesterday or today.");
+        JsonNode body = service()
+                .get(ServiceClient.BRIDGE_API + "/fleet/complete?date=" + ServiceClient.encode(date)
+                        + "&zone=" + ServiceClient.encode(ZoneId.systemDefault().getId())
+                        + "&bridge=" + ServiceClient.encode(bridge) + "&strict=" + strict
+                        + "&search=" + ServiceClient.encode(search) + "&limit=" + limit);
+        FleetDayResponse day = Responses.read(body, FleetDayResponse.class);
+        if (json) {
+            terminal.printJson(body);
+        } else {
+            print(day);
+        }
+        if (day.problem() != null) {
+            terminal.warn("sites or reports may be missing: " + day.problem());
+        } else if (day.checked() == 0) {
+            terminal.warn(search.isEmpty() ? "no site has reported yet" : "no site matches --search");
+        }
+        return day.passed() ? ExitCode.OK : ExitCode.REMAINS;
+    }
+
+    private void print(FleetDayResponse day) {
+        String sites = day.checked() == 1 ? " site is" : " sites are";
+        String doubts = day.doubtful() == 0 ? "" : ", " + day.doubtful() + " of them with a doubt";
+        terminal.print(day.date() + " (" + day.zone() + "): " + day.complete() + " of " + day.checked() + sites
+                + " complete" + doubts);
+        if (!day.sites().isEmpty()) {
+            terminal.out().println();
+            terminal.table(
+                    List.of("SITE", "COMPLETE", "REASON"),
+                    day.sites().stream().map(site -> Formats.cells(site.name(), site.extent(), site.reason())));
+        }
     }
 
     private void print(FleetResponse fleet) {

@@ -32,6 +32,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -64,6 +65,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     private final SerialLoop loop;
     private final SiteTable table;
     private final SiteStore store;
+    private final HistoryStore historyStore;
     private final ReceiveBudget budget = new ReceiveBudget(() -> MAX_PENDING_BYTES);
     private final SupervisedConnection supervisor;
 
@@ -80,7 +82,9 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         loop = new SerialLoop("fleet", nanoTime);
         runtime = new ClientRuntime(loop, network, InstantSource.system());
         table = new SiteTable(configuration.fleet(), MemoryBudget.OF_PROCESS, runtime.messageClock(), nanoTime);
-        store = new SiteStore(engine.catalog(), broker.name() + " " + filter);
+        String origin = broker.name() + " " + filter;
+        store = new SiteStore(engine.catalog(), origin);
+        historyStore = new HistoryStore(engine.catalog(), origin);
         String clientId = broker.clientidPrefix() + "fleet-" + ClientIdHash.of(configuration.nodeName());
         supervisor = SupervisedConnection.subscribing(
                 new ConnectionLog("Fleet", nanoTime),
@@ -160,7 +164,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
             loop.schedule(ENGINE_POLL, this::loadAndConnect);
             return;
         }
-        store.load().forEach(table::restore);
+        Map<String, SiteHistory> histories = historyStore.load();
+        store.load().forEach(site -> table.restore(site, histories.getOrDefault(site.name(), SiteHistory.EMPTY)));
         savedChanges = table.changes();
         if (broker.address() == null) {
             problem = "the server of " + broker.displayName() + " is " + broker.server()
@@ -170,7 +175,10 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         problem = "connecting to " + broker.displayName();
         RenewedFiles.watch(broker, runtime, supervisor::reconnect);
         supervisor.start();
-        loop.repeat(SAVE_INTERVAL, this::save);
+        loop.repeat(SAVE_INTERVAL, () -> {
+            save();
+            saveHistories(historyStore::saveNext);
+        });
     }
 
     @Override
@@ -256,6 +264,16 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         }
     }
 
+    private void saveHistories(Consumer<Histories> save) {
+        try {
+            save.accept(table.histories());
+        } catch (StorageException e) {
+            log.warn(
+                    "Fleet: cannot save the sites' history ({}); after a restart, complete days may be unknown",
+                    e.getMessage());
+        }
+    }
+
     /** Disconnects and saves the sites. */
     void stop() {
         try {
@@ -265,6 +283,7 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
                         connection = null;
                         supervisor.stop();
                         save();
+                        saveHistories(historyStore::saveAll);
                     },
                     STOP_TIMEOUT);
             if (!finished) {

@@ -1,13 +1,18 @@
 package dev.mqttdq.fleet;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.message.Printable;
+import dev.mqttdq.status.Completeness.Doubt;
+import dev.mqttdq.status.Completeness.Reason;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +101,12 @@ public record Report(
         static final Queues NONE = new Queues(0, 0, null);
     }
 
-    /** The state of one bridge, with the fields that the status message has for it. */
+    /**
+     * The state of one bridge, with the fields that the status message has for it.
+     *
+     * @param complete null if it makes no claim
+     */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
     @JsonNaming(SnakeCaseStrategy.class)
     public record Bridge(
             String name,
@@ -107,7 +117,9 @@ public record Report(
             long oldestAgeMs,
             long publish,
             long drop,
-            long deadLetters) {
+            long deadLetters,
+            @Nullable Claim complete,
+            @Nullable String renamedFrom) {
 
         public boolean healthy() {
             return status.equals("ok") || status.equals("disabled");
@@ -192,7 +204,27 @@ public record Report(
                 count(bridge, "oldest_age_ms"),
                 count(bridge, "publish"),
                 count(bridge, "drop"),
-                count(bridge, "dead_letters"));
+                count(bridge, "dead_letters"),
+                bridge.hasNonNull("complete") ? claim(bridge.path("complete")) : null,
+                bridge.hasNonNull("renamed_from") ? text(bridge, "renamed_from") : null);
+    }
+
+    private static Claim claim(JsonNode claim) {
+        JsonNode doubts = claim.path("doubts");
+        if (!claim.isObject() || !(doubts.isObject() || doubts.isMissingNode())) {
+            throw new IllegalArgumentException("complete and its doubts must be objects");
+        }
+        if (claim.has("from") != claim.has("until")) {
+            throw new IllegalArgumentException("complete must have both from and until, or neither");
+        }
+        if (!claim.has("from")) {
+            return Claim.PENDING;
+        }
+        Map<Doubt, Long> times = new EnumMap<>(Doubt.class);
+        for (Map.Entry<String, JsonNode> doubt : doubts.properties()) {
+            times.merge(Doubt.of(doubt.getKey()), checkedCount(doubt.getValue(), "a doubt", MAX_COUNT), Math::max);
+        }
+        return new Claim(count(claim, "from"), count(claim, "until"), Reason.of(text(claim, "reason")), times);
     }
 
     private static String text(JsonNode object, String field) {
@@ -210,9 +242,10 @@ public record Report(
 
     private static long count(JsonNode object, String field, long max) {
         JsonNode value = object.path(field);
-        if (value.isMissingNode()) {
-            return 0;
-        }
+        return value.isMissingNode() ? 0 : checkedCount(value, field, max);
+    }
+
+    private static long checkedCount(JsonNode value, String field, long max) {
         if (!value.isIntegralNumber() || !value.canConvertToLong() || value.asLong() < 0 || value.asLong() > max) {
             throw new IllegalArgumentException(field + " must be a count");
         }

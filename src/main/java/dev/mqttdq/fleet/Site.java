@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.Nulls;
 import dev.mqttdq.message.Labelled;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
@@ -65,20 +64,6 @@ public record Site(
             return Status.DEGRADED;
         }
         return behind() == null ? Status.OK : Status.BEHIND;
-    }
-
-    /**
-     * Orders sites by status, the worst first. Among offline or stale sites, the longest without contact comes first.
-     * After that, the oldest and then the largest backlog comes first.
-     */
-    static Comparator<Site> worstFirst(Instant staleBefore) {
-        return Comparator.<Site, Status>comparing(site -> site.status(staleBefore))
-                .thenComparing(site -> site.status(staleBefore).compareTo(Status.STALE) <= 0
-                        ? Objects.requireNonNullElse(site.lastContact, Instant.MIN)
-                        : Instant.MAX)
-                .thenComparingLong(site -> -site.oldestAgeMs())
-                .thenComparingLong(site -> -site.waiting())
-                .thenComparing(SiteOrder.NAME.comparator(false));
     }
 
     /** The most important reasons why the site needs attention, according to its last report; null if there is none. */
@@ -147,15 +132,17 @@ public record Site(
     /** The reasons for the status {@link Status#BEHIND}; null if there is none. */
     public @Nullable String behind() {
         String old = oldBacklog();
-        long orphaned = orphaned();
-        if (orphaned == 0) {
+        if (orphaned() == 0) {
             return old;
         }
-        String stranded = orphaned == 1 ? "1 message in an orphaned queue" : orphaned + " messages in orphaned queues";
-        return old == null ? stranded : stranded + "; " + old;
+        return old == null ? orphanedText() : orphanedText() + "; " + old;
     }
 
-    private long orphaned() {
+    String orphanedText() {
+        return orphaned() == 1 ? "1 message in an orphaned queue" : orphaned() + " messages in orphaned queues";
+    }
+
+    long orphaned() {
         return report == null ? 0 : report.orphaned();
     }
 

@@ -34,9 +34,10 @@ final class SiteStore {
 
     /**
      * Version 2 adds each report's {@code instance}, and {@code name_shared}; 3 adds {@code queue_waiting}; 4 adds
-     * {@code queue_oldest_age_ms} and {@code link_bytes}; 5 adds {@code queues}; 6 adds {@code orphaned}.
+     * {@code queue_oldest_age_ms} and {@code link_bytes}; 5 adds {@code queues}; 6 adds {@code orphaned}, each
+     * bridge's claim, and the documents of {@link HistoryStore}.
      */
-    private static final int VERSION = 6;
+    static final int VERSION = 6;
 
     private static final int PARTS = 8;
 
@@ -58,7 +59,7 @@ final class SiteStore {
         for (int part = 0; part < PARTS; part++) {
             try {
                 Optional<byte[]> bytes = catalog.read(key(part));
-                stored.put(part, bytes.isPresent() ? decode(bytes.get()) : Set.of());
+                stored.put(part, bytes.isPresent() ? sitesIn(bytes.get()) : Set.of());
             } catch (IOException | JacksonException | StorageException e) {
                 log.warn(
                         "Fleet: cannot load {} ({}); its sites return with their next status message",
@@ -69,12 +70,18 @@ final class SiteStore {
         return stored.values().stream().flatMap(Set::stream).toList();
     }
 
-    private Set<Site> decode(byte[] bytes) throws IOException {
+    private Set<Site> sitesIn(byte[] bytes) throws IOException {
+        return decode(bytes, origin, Document.class).map(Document::sites).orElse(Set.of());
+    }
+
+    /** Empty if the document was stored for another origin. */
+    static <T> Optional<T> decode(byte[] bytes, String origin, Class<T> type) throws IOException {
         try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
             JsonNode document = VersionedJson.read(in.readAllBytes(), "the table of sites", VERSION);
-            return origin.equals(document.path("origin").stringValue(""))
-                    ? JsonMapper.shared().treeToValue(document, Document.class).sites()
-                    : Set.of();
+            if (!origin.equals(document.path("origin").stringValue(""))) {
+                return Optional.empty();
+            }
+            return Optional.of(JsonMapper.shared().treeToValue(document, type));
         }
     }
 
@@ -90,16 +97,16 @@ final class SiteStore {
         for (int part = 0; part < PARTS; part++) {
             Set<Site> content = parts.getOrDefault(part, Set.of());
             if (!content.equals(stored.get(part))) {
-                catalog.write(key(part), encode(content), Catalog.Durability.DURABLE);
+                catalog.write(key(part), encode(new Document(VERSION, origin, content)), Catalog.Durability.DURABLE);
                 stored.put(part, content);
             }
         }
     }
 
-    private byte[] encode(Set<Site> sites) {
+    static byte[] encode(Object document) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new GZIPOutputStream(bytes)) {
-            out.write(JsonMapper.shared().writeValueAsBytes(new Document(VERSION, origin, sites)));
+            out.write(JsonMapper.shared().writeValueAsBytes(document));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,6 +63,7 @@ final class SiteTable {
     private final long maxBytes;
 
     private final Map<String, Site> sites = new ConcurrentHashMap<>();
+    private final Histories histories;
     private final Map<Skipped, Long> skipped = new ConcurrentHashMap<>();
 
     /** The sites whose status has arrived on the current connection. */
@@ -80,6 +82,7 @@ final class SiteTable {
 
     SiteTable(FleetSettings settings, MemoryBudget memory, InstantSource clock, LongSupplier nanoTime) {
         maxBytes = memory.fleetBytes();
+        histories = new Histories(memory.fleetBytes());
         this.settings = settings;
         this.clock = clock;
         warnings = new RepeatedWarning(nanoTime);
@@ -89,11 +92,20 @@ final class SiteTable {
 
     FleetView view(@Nullable String problem) {
         return new FleetView(
-                problem, sites(), clock.instant().minus(settings.staleAfter()), new EnumMap<>(skipped), lastSkipped);
+                problem,
+                sites(),
+                histories,
+                clock.instant().minus(settings.staleAfter()),
+                new EnumMap<>(skipped),
+                lastSkipped);
     }
 
     List<Site> sites() {
         return List.copyOf(sites.values());
+    }
+
+    Histories histories() {
+        return histories;
     }
 
     /** A counter that increases whenever a site changes. */
@@ -102,8 +114,19 @@ final class SiteTable {
     }
 
     /** Adds a site that was stored before a restart, unless it exceeds the present limits. */
-    void restore(Site site) {
-        put(site.name(), site);
+    void restore(Site site, SiteHistory history) {
+        if (!put(site.name(), site)) {
+            return;
+        }
+        histories.put(site.name(), history);
+        Report report = site.report();
+        Instant contact = site.lastContact();
+        // The history is saved less often than the report. A report without any claim proves nothing here, because an
+        // earlier release stored reports without their claims.
+        boolean hasClaim = site.bridges().stream().anyMatch(bridge -> bridge.complete() != null);
+        if (hasClaim && report != null && contact != null) {
+            histories.addCopy(site.name(), report, contact);
+        }
     }
 
     /** Called before each new subscription, after which the broker sends its retained messages again. */
@@ -164,14 +187,14 @@ final class SiteTable {
             return;
         }
         JsonNode message = JsonMapper.shared().readTree(publish.payload());
+        // With MQTT 5, live messages can have the retain flag too. But only the first message of a topic on this
+        // connection can be an old, retained one.
+        boolean live = !publish.retain() || seen.contains(name);
         Site next =
                 switch (message.path("state").isString() ? message.path("state").asString() : "") {
                     case "offline" -> new Site(name, false, known.lastContact(), known.report(), known.nameShared());
                     case "online" -> {
                         Report report = Report.of(message);
-                        // With MQTT 5, live messages can have the retain flag too. But only the first message of a
-                        // topic on this connection can be an old, retained one.
-                        boolean live = !publish.retain() || seen.contains(name);
                         yield new Site(
                                 name,
                                 true,
@@ -184,6 +207,20 @@ final class SiteTable {
         if (put(publish.topic(), next)) {
             seen.add(name);
             noteReplaced(known, next);
+            if (next.online()) {
+                addToHistory(next, live && !Objects.equals(next.report(), known.report()));
+            }
+        }
+    }
+
+    /** @param fresh whether the site has just published its report, and this is its first delivery */
+    private void addToHistory(Site site, boolean fresh) {
+        Report report = Objects.requireNonNull(site.report());
+        Instant arrival = Objects.requireNonNull(site.lastContact());
+        if (fresh) {
+            histories.addLive(site.name(), report, arrival);
+        } else {
+            histories.addCopy(site.name(), report, arrival);
         }
     }
 
@@ -194,6 +231,7 @@ final class SiteTable {
             bytes -= weight(known);
             seen.remove(name);
             replaced.remove(name);
+            histories.remove(name);
             changes++;
         }
     }
@@ -243,9 +281,10 @@ final class SiteTable {
         Site known = sites.getOrDefault(name, new Site(name, false, null, null, false));
         Report last = known.report();
         if (last == null || report.time().isAfter(last.time())) {
-            put(
-                    publish.topic(),
-                    new Site(name, known.online(), publishedAt(report, known), report, known.nameShared()));
+            Site next = new Site(name, known.online(), publishedAt(report, known), report, known.nameShared());
+            if (put(publish.topic(), next)) {
+                addToHistory(next, false);
+            }
         }
     }
 

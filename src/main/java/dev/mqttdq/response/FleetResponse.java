@@ -41,5 +41,27 @@ public record FleetResponse(
             @Nullable Long linkBytes,
             @Nullable Instant certificateExpiry,
             @Nullable String reason,
-            List<?> bridges) {}
+            List<BridgeRow> bridges) {}
+
+    /**
+     * One bridge, as its site last reported it.
+     *
+     * @param claims Whether it can make a claim of completeness
+     * @param completeFrom The start of its current complete period; null without one
+     * @param completeUntil The end of that period, at most the report's arrival; null without one
+     */
+    @JsonNaming(SnakeCaseStrategy.class)
+    public record BridgeRow(
+            String name,
+            String status,
+            @Nullable String reason,
+            long waiting,
+            long diskBytes,
+            long oldestAgeMs,
+            long publish,
+            long drop,
+            long deadLetters,
+            boolean claims,
+            @Nullable Instant completeFrom,
+            @Nullable Instant completeUntil) {}
 }

@@ -14,6 +14,7 @@ import dev.mqttdq.egress.ConnectorSnapshot;
 import dev.mqttdq.response.ClusterStatus;
 import dev.mqttdq.response.Deleted;
 import dev.mqttdq.response.FailedNode;
+import dev.mqttdq.response.FleetDayResponse;
 import dev.mqttdq.response.FleetResponse;
 import dev.mqttdq.response.ListenerView;
 import dev.mqttdq.response.MessagePage;
@@ -115,6 +116,7 @@ class ApiDocumentsTest {
             Map.entry(TailResponse.class, "Tail"),
             Map.entry(FleetResponse.class, "Fleet"),
             Map.entry(FleetResponse.SiteRow.class, "Site"),
+            Map.entry(FleetDayResponse.class, "FleetDay"),
             Map.entry(ReplayStatus.class, "Replay"),
             Map.entry(Counted.class, "Counted"),
             Map.entry(Imported.class, "Imported"),

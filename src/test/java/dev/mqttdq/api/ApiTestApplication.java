@@ -8,8 +8,10 @@ import dev.mqttdq.cluster.view.PeerClient;
 import dev.mqttdq.cluster.view.PeerRequests;
 import dev.mqttdq.config.settings.MessageQueuesSettings.Switch;
 import dev.mqttdq.config.value.Secret;
+import dev.mqttdq.fleet.Claim;
 import dev.mqttdq.fleet.Fleet;
 import dev.mqttdq.fleet.FleetView;
+import dev.mqttdq.fleet.Histories;
 import dev.mqttdq.fleet.Report;
 import dev.mqttdq.fleet.Site;
 import dev.mqttdq.lifecycle.History;
@@ -18,6 +20,7 @@ import dev.mqttdq.mqtt.client.Network;
 import dev.mqttdq.queues.placement.Instances;
 import dev.mqttdq.queues.placement.Relays;
 import dev.mqttdq.response.Verification;
+import dev.mqttdq.status.Completeness;
 import dev.mqttdq.store.catalog.Catalog;
 import dev.mqttdq.store.catalog.MessageClock;
 import dev.mqttdq.store.disk.file.DiskCatalog;
@@ -172,14 +175,20 @@ class ApiTestApplication {
     @Bean
     Fleet fleet() {
         Instant now = Instant.now();
+        long until = now.minus(Duration.ofHours(30)).getEpochSecond();
+        Claim claim =
+                new Claim(0, until, Completeness.Reason.NEW, Map.of(Completeness.Doubt.QOS0, now.getEpochSecond()));
         Report report = new Report(
                 now,
                 "0.4.0",
-                List.of(new Report.Bridge("up", "disconnected", "refused", 3, 4, 5, 6, 7, 8)),
+                List.of(new Report.Bridge("up", "disconnected", "refused", 3, 4, 5, 6, 7, 8, claim, null)),
                 new Report.Instance("1f0c", null, "9c1d04e7", 1L << 30, now, null, null, null, null, null));
+        Histories histories = new Histories(1 << 20);
+        histories.addLive("plant-7", report, now);
         FleetView view = new FleetView(
                 null,
                 List.of(new Site("plant-7", true, now, report, false), new Site("plant-8", false, null, null, false)),
+                histories,
                 now,
                 Map.of(),
                 null);

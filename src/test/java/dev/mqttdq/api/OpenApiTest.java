@@ -146,6 +146,8 @@ class OpenApiTest {
         "DELETE, /bridges/{bridge}/replay,  /bridges/to-cloud/replay,       409",
         "GET,    /fleet,                       /fleet?sort=-free_bytes,        200",
         "GET,    /fleet,                       /fleet?sort=colour,             400",
+        "GET,    /fleet/complete,              /fleet/complete?zone=Asia/Tokyo, 200",
+        "GET,    /fleet/complete,              /fleet/complete?date=2020-01-01, 400",
         "DELETE, /fleet,                       /fleet?name=nobody,             404",
         "POST,   /site/renamed,                /site/renamed,                  409",
     })

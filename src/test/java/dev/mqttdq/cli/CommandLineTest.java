@@ -69,6 +69,20 @@ class CommandLineTest {
         assertThat(text(out)).contains("Value of ${node}");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--strict",
+                "--bridge=up",
+                "--complete=",
+                "--complete=today --status=ok",
+                "--complete=today --remove=a"
+            })
+    void fleetRefusesOptionsThatItWouldIgnore(String options) throws Exception {
+        assertThat(run(("fleet " + options).split(" ", -1))).isEqualTo(ExitCode.USAGE);
+        assertThat(text(err)).containsPattern("^--(complete|bridge and --strict) (need|cannot)");
+    }
+
     @Test
     void warnsOfInsecureConnections() throws Exception {
         assertThat(run("check", file("""

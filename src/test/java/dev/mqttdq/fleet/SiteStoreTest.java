@@ -2,6 +2,7 @@ package dev.mqttdq.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mqttdq.status.Completeness;
 import dev.mqttdq.store.disk.file.DiskCatalog;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -10,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +26,7 @@ class SiteStoreTest {
             new Report(
                     TIME,
                     "0.4.0",
-                    List.of(new Report.Bridge("up", "ok", null, 1, 2, 3, 4, 5, 6)),
+                    List.of(new Report.Bridge("up", "ok", null, 1, 2, 3, 4, 5, 6, null, null)),
                     Report.Instance.UNKNOWN),
             false);
 
@@ -147,6 +149,26 @@ class SiteStoreTest {
         }
 
         assertThat(store("cloud s/+").load()).singleElement().returns(4L, Site::waiting);
+    }
+
+    @Test
+    void readsAndWritesTheClaimsOfFormatSix() throws IOException {
+        Path fleet = Files.createDirectory(directory.resolve("fleet"));
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(fleet.resolve("sites-3.json.gz")))) {
+            out.write("""
+                    {"version":6,"origin":"cloud s/+","sites":[{"name":"c","online":true,"last_contact":"2026-01-15T10:00:00Z",
+                    "name_shared":false,"report":{"time":"2026-01-15T10:00:00Z","version":"0.18.0","instance":{"id":"1f"},"orphaned":0,
+                    "bridges":[{"name":"up","status":"ok","waiting":1,"disk_bytes":2,"oldest_age_ms":3,"publish":4,"drop":5,"dead_letters":6,
+                    "complete":{"from":7,"until":8,"reason":"DEAD","doubts":{"QOS0":9}},"renamed_from":"out"}]}}]}
+                    """.getBytes(StandardCharsets.UTF_8));
+        }
+        List<Site> sites = store("cloud s/+").load();
+        store("cloud s/+").save(sites);
+
+        Claim claim = new Claim(7, 8, Completeness.Reason.DEAD, Map.of(Completeness.Doubt.QOS0, 9L));
+        assertThat(sites.get(0).bridges())
+                .containsExactly(new Report.Bridge("up", "ok", null, 1, 2, 3, 4, 5, 6, claim, "out"));
+        assertThat(store("cloud s/+").load()).isEqualTo(sites);
     }
 
     private SiteStore store(String origin) {

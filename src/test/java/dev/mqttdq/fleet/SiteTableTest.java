@@ -12,11 +12,11 @@ import dev.mqttdq.mqtt.packet.InboundPublish;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,9 +102,10 @@ class SiteTableTest {
     void sortsTheNumbersInNamesByValue() {
         List.of("ship-10", "ship-2", "ship-1").forEach(name -> receive("s/" + name, report(START, "ok", 0, 0)));
 
-        for (Comparator<Site> order : List.of(SiteOrder.NAME.comparator(false), Site.worstFirst(Instant.EPOCH))) {
-            assertThat(table.sites().stream().sorted(order).map(Site::name))
-                    .containsExactly("ship-1", "ship-2", "ship-10");
+        for (Stream<Site> sorted : List.of(
+                SiteOrder.NAME.sort(table.sites().stream(), false),
+                table.view(null).worstFirst())) {
+            assertThat(sorted.map(Site::name)).containsExactly("ship-1", "ship-2", "ship-10");
         }
     }
 
@@ -116,13 +117,9 @@ class SiteTableTest {
                 with(report(START, "ok", 0, 0), "'free_bytes':9,'certificate_expiry':'9999-12-31T23:59:59Z'"));
         receive("s/empty", with(report(START, "ok", 0, 0), "'free_bytes':9223372036854775807"));
 
-        assertThat(table.sites().stream()
-                        .sorted(SiteOrder.FREE_BYTES.comparator(false))
-                        .map(Site::name))
+        assertThat(SiteOrder.FREE_BYTES.sort(table.sites().stream(), false).map(Site::name))
                 .containsExactly("full", "empty", "old");
-        assertThat(table.sites().stream()
-                        .sorted(SiteOrder.FREE_BYTES.comparator(true))
-                        .map(Site::name))
+        assertThat(SiteOrder.FREE_BYTES.sort(table.sites().stream(), true).map(Site::name))
                 .containsExactly("empty", "full", "old");
     }
 

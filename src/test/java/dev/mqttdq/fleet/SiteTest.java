@@ -43,7 +43,8 @@ class SiteTest {
     @Test
     void aPausedBridgeMakesASiteBehindButNotDegraded() {
         long hour = Duration.ofHours(1).toMillis();
-        Report.Bridge camera = new Report.Bridge("camera", "ok", "Paused by an operator", 5, 0, hour, 0, 0, 0);
+        Report.Bridge camera =
+                new Report.Bridge("camera", "ok", "Paused by an operator", 5, 0, hour, 0, 0, 0, null, null);
         Site site = new Site("a", true, NOW, new Report(NOW, "1", List.of(camera), Report.Instance.UNKNOWN), false);
 
         assertThat(site.status(NOW.minusSeconds(60))).isEqualTo(Site.Status.BEHIND);
@@ -52,7 +53,7 @@ class SiteTest {
 
     @Test
     void aFailingBridgeDoesNotHideTheProblemOfItsSite() {
-        Report.Bridge down = new Report.Bridge("up", "disconnected", null, 0, 0, 0, 0, 0, 0);
+        Report.Bridge down = new Report.Bridge("up", "disconnected", null, 0, 0, 0, 0, 0, 0, null, null);
         Report.Instance instance = new Report.Instance(null, null, null, 40L << 20, null, null, null, null, null, null);
 
         assertThat(new Site("ship", true, NOW, new Report(NOW, "0.5.0", List.of(down), instance), false).reason())
