@@ -18,6 +18,7 @@ const scenarios = {
     assert.equal(await figure('Dropped').innerText(), 'Dropped\n0');
     const [resend, first] = [await button('Resend all …').boundingBox(), await page.locator('.messages li').first().boundingBox()];
     assert.ok(resend.y < first.y, 'the button is above the list');
+    await page.locator('.claim').getByText(/confirmed every message stored from .*\(when a message became a dead letter\) until /).waitFor();
     await look('dead-letters');
 
     const corrected = await page.request.patch(`${api}/config`, {data: {bridges: {picky: {remote_topic: 'cloud/${topic}'}}}});

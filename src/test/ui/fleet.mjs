@@ -15,6 +15,7 @@ try {
   await page.getByText('1 message skipped.').waitFor();
   await press(rows.first());
   await page.getByText('18,204 messages queued').waitFor();
+  await page.locator('details[open]').getByText('Makes no claim of completeness').waitFor();
   await look('sites');
   await onPhone(async () => {
     assert.match(await rows.first().innerText(), /Last contact/);
@@ -37,6 +38,25 @@ try {
   await page.getByRole('link', {name: /^Bridges/}).click();
   await page.locator('#first-server').waitFor();
   await page.getByRole('link', {name: /^Fleet/}).click();
+  await page.getByText('100 of 2,001 sites').waitFor();
+
+  await page.getByLabel('Check that a day is complete').selectOption('yesterday');
+  await page.getByRole('heading', {name: /1 of 2,001 sites are complete, 1 of them with a doubt/}).waitFor();
+  const days = page.locator('a.day');
+  assert.match(await days.first().innerText(), /^plant-11\s.*no\s+<b>paused<\/b>/s);
+  assert.match(await days.nth(1).innerText(), /^<img src=x onerror=alert\(1\)>.*unknown\s+no bridge makes a claim \(version <i>/s);
+  assert.equal(await page.locator('main img').count(), 0);
+  await look('day');
+  await page.getByRole('button', {name: 'Show more'}).click();
+  await page.getByText('200 of 2,001 sites').waitFor();
+  await page.getByLabel('Check only this bridge').fill('down');
+  await page.waitForURL(/#\/fleet\?complete=yesterday&bridge=down$/);
+  await page.reload();
+  await page.getByRole('heading', {name: /: 0 of 2,001 sites are complete$/}).waitFor();
+  await days.filter({hasText: 'plant-10'}).click();
+  await rows.filter({has: page.getByText('plant-10', {exact: true})}).click();
+  await page.locator('details[open]').getByText(/^Complete from .* until /).waitFor();
+  await page.getByLabel('Find a site').fill('');
   await page.getByText('100 of 2,001 sites').waitFor();
 
   for (const shown of ['200', '400', '800', '1,600', '2,001']) {

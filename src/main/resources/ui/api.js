@@ -73,6 +73,7 @@ export const replay = {
   exportUrl: (bridge, range) => `${BASE}bridges/${at(bridge)}/replay/export?${new URLSearchParams(range)}`,
 };
 export const fleet = query => call('GET', `fleet?${new URLSearchParams(query)}`);
+export const fleetDay = query => call('GET', `fleet/complete?${new URLSearchParams(query)}`);
 export const removeSite = name => call('DELETE', `fleet?name=${at(name)}`);
 export const listener = (search, limit = 100) => call('GET', `listener?${new URLSearchParams({search, limit})}`);
 export const hash = async password => (await call('POST', 'listener/hash', json({password}))).hash;

@@ -1,6 +1,7 @@
 import {html, useEffect, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
 import {Boundary} from './boundary.js';
+import {BridgeClaim} from './complete.js';
 import {fallbackOf, ofBridge, state} from './concerns.js';
 import {DeviceAccess} from './devices.js';
 import {dropsOf} from './drops.js';
@@ -95,6 +96,7 @@ function Head({bridge, settings, deadline, act}) {
         : bridge.status_reason && html`<p class="reason">${bridge.status_reason}.</p>`}
       ${(bridge.warnings ?? []).filter(({message}) => !bridge.findings.some(({detail}) => detail?.includes(message))).map(({message, advice}) => html`
         <p key=${message} class="reason partial">${withLocalTimes(message)}. ${advice && html`<span class="muted">${advice}.</span>`}</p>`)}
+      <${BridgeClaim} bridge=${bridge} />
       <${Confirm} open=${asked} title=${paused ? `Resume ${name}?` : `Pause ${name}?`}
                   action=${paused ? 'Resume' : 'Pause'} gone=${`Nothing was changed: ${name} was renamed or removed meanwhile.`}
                   onClose=${() => setAsked(false)} onConfirm=${confirm}>

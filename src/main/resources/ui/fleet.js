@@ -1,6 +1,7 @@
 // The sites that report to this instance. The service filters and sorts them, so the page stays small with thousands.
 import {html, useEffect, useRef, useState} from './vendor/preact-htm.js';
 import * as api from './api.js';
+import {DayResult, reportedClaim} from './complete.js';
 import {bytes, count, duration, some} from './format.js';
 import {Alert, Cell, Confirm, StatusGlyph} from './parts.js';
 import {inPlainTerms} from './wording.js';
@@ -8,7 +9,7 @@ import {inPlainTerms} from './wording.js';
 /** @typedef {'offline' | 'stale' | 'degraded' | 'behind' | 'ok'} Status */
 /**
  * @typedef {{name: string, status: string, reason: ?string, waiting: number, disk_bytes: number, oldest_age_ms: number, drop: number,
- *     dead_letters: number}} Bridge
+ *     dead_letters: number, claims: boolean, complete_from: ?string, complete_until: ?string}} Bridge
  */
 /**
  * @typedef {{name: string, status: Status, last_contact: ?string, version: ?string, waiting: ?number, oldest_age_ms: ?number,
@@ -19,9 +20,15 @@ import {inPlainTerms} from './wording.js';
  * @typedef {{time: string, problem: ?string, counts: Record<Status, number>, skipped: Record<string, number>, last_skipped: ?string,
  *     matching: number, sites: Site[]}} Sites
  */
-/** @typedef {{search: string, status: string, sort: string, limit: number}} Query */
+/** @typedef {import('./complete.js').FleetDay} FleetDay */
+/**
+ * With `complete`, a date or `yesterday`, the page checks that day instead of listing the sites.
+ *
+ * @typedef {{search: string, status: string, sort: string, complete: string, bridge: string, limit: number}} Query
+ */
 
 const PAGE_SIZE = 100;
+const MAX_AGE_DAYS = 35;
 const PERIOD = 5_000;
 const TYPING_DELAY = 150;
 const BADGE_PERIOD = 10_000;
@@ -48,13 +55,16 @@ function readQuery() {
     search: given.get('search') ?? '',
     status: Object.hasOwn(GLYPHS, status) ? status : '',
     sort: COLUMNS.some(([, first]) => sort === first || sort === reversed(first)) ? sort : '',
+    complete: given.get('complete') ?? '',
+    bridge: given.get('bridge') ?? '',
     limit: PAGE_SIZE,
   };
 }
 
 /** Replaces the history entry, so that Back does not step through each typed letter. @param {Query} query */
-function writeQuery({search, status, sort}) {
-  const text = String(new URLSearchParams(Object.entries({status, search, sort}).filter(([, value]) => value)));
+function writeQuery({search, status, sort, complete, bridge}) {
+  const fields = complete ? {complete, bridge, search} : {status, search, sort};
+  const text = String(new URLSearchParams(Object.entries(fields).filter(([, value]) => value)));
   history.replaceState(null, '', `#/fleet${text && `?${text}`}`);
 }
 
@@ -79,22 +89,33 @@ export function useTroubledSites(monitoring) {
   return monitoring ? number : 0;
 }
 
+/** @param {Query} query @returns {Promise<{fleet?: Sites, day?: FleetDay}>} */
+async function load({search, status, sort, complete, bridge, limit}) {
+  const common = {search: search.trim(), limit};
+  if (!complete) {
+    return {fleet: await api.fleet({...common, status, sort})};
+  }
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return {day: await api.fleetDay({...common, date: complete, zone, bridge: bridge.trim()})};
+}
+
 /**
- * Polls the sites. The previous result stays visible while a new query is loading.
+ * Polls the sites. The previous result stays visible while a new query is loading. After an error, only a list of sites
+ * stays, because the result of another day could be taken for the answer.
  *
  * @param {Query} query
- * @returns {{fleet: ?Sites, error: ?Error}}
+ * @returns {{fleet?: Sites, day?: FleetDay, error?: Error}}
  */
 function useSites(query) {
-  const [state, setState] = useState({fleet: null, error: null});
+  const [state, setState] = useState({});
   const last = useRef(null);
   useEffect(() => {
     let current = true;
     const poll = async () => {
       if (!document.hidden) {
-        const next = await api.fleet({...query, search: query.search.trim()}).then(fleet => ({fleet, error: null}), error => ({fleet: last.current, error}));
+        const next = await load(query).catch(error => ({fleet: query.complete ? undefined : last.current?.fleet, error}));
         if (current) {
-          last.current = next.fleet;
+          last.current = next;
           setState(next);
         }
       }
@@ -120,13 +141,14 @@ export function Fleet({act}) {
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);
   }, []);
-  const {fleet, error} = useSites(query);
+  const {fleet, day, error} = useSites(query);
   const filter = (/** @type {Partial<Query>} */ change) => {
     const next = {...query, ...change, limit: PAGE_SIZE};
     setQuery(next);
     writeQuery(next);
   };
   const search = (/** @type {{target: HTMLInputElement}} */ event) => filter({search: event.target.value});
+  const showMore = () => setQuery({...query, limit: query.limit * 2});
   const remove = () => act(() => api.removeSite(retired), `${retired} removed.`).then(() => filter({}));
   return html`
     <h1 class="hidden" tabindex="-1">Fleet</h1>
@@ -134,25 +156,16 @@ export function Fleet({act}) {
       <p>Its retained status is cleared at the broker. A site that still runs returns with its next report.</p>
     <//>
     ${error && html`<${Alert}>${error.message}<//>`}
-    ${fleet && html`
-      <${Notices} fleet=${fleet} />
+    ${fleet && html`<${Notices} fleet=${fleet} />`}
+    ${(fleet || day || query.complete) && html`
       <div class="filters">
         <input type="search" placeholder="Search by site, version or config  ( / )" aria-label="Find a site by name, version or configuration hash"
                value=${query.search} onInput=${search} />
-        <div class="chips" role="group" aria-label="Filter by status">
-          ${Object.entries(GLYPHS).map(([status, glyph]) => html`
-            <button key=${status} class=${`chip site-${status}`} aria-pressed=${query.status === status}
-                    onClick=${() => filter({status: query.status === status ? '' : status})}>
-              <span aria-hidden="true"><${StatusGlyph} status=${glyph} /></span>${status} <b>${count(fleet.counts[/** @type {Status} */ (status)])}</b>
-            </button>`)}
-        </div>
-        <select class="sortby sites" aria-label="Sort sites by" value=${query.sort}
-                onChange=${(/** @type {{target: HTMLSelectElement}} */ event) => filter({sort: event.target.value})}>
-          <option value="">Worst first</option>
-          ${COLUMNS.map(([label, first]) => html`
-            <option key=${label} value=${query.sort === reversed(first) ? query.sort : first}>${label}</option>`)}
-        </select>
-      </div>
+        <${DayFilter} query=${query} filter=${filter} />
+        ${fleet && !query.complete && html`<${StatusFilter} counts=${fleet.counts} query=${query} filter=${filter} />`}
+      </div>`}
+    ${day && html`<${DayResult} day=${day} showMore=${showMore} />`}
+    ${fleet && html`
       ${fleet.sites.length === 0
         ? html`<p class="nothing card">${query.search || query.status ? 'No matching sites.' : 'No site has reported yet. Set notify.at at each site.'}</p>`
         : html`
@@ -163,8 +176,48 @@ export function Fleet({act}) {
           <p class="filters more">
             <span class="muted">${count(fleet.sites.length)} of ${some(fleet.matching, 'site')}${query.sort ? '' : ', worst first'}</span>
             ${fleet.matching > fleet.sites.length && html`
-              <button onClick=${() => setQuery({...query, limit: query.limit * 2})}>Show more</button>`}
+              <button onClick=${showMore}>Show more</button>`}
           </p>`}`}`;
+}
+
+/** @param {{counts: Record<Status, number>, query: Query, filter: (change: Partial<Query>) => void}} props */
+function StatusFilter({counts, query, filter}) {
+  return html`
+    <div class="chips" role="group" aria-label="Filter by status">
+      ${Object.entries(GLYPHS).map(([status, glyph]) => html`
+        <button key=${status} class=${`chip site-${status}`} aria-pressed=${query.status === status}
+                onClick=${() => filter({status: query.status === status ? '' : status})}>
+          <span aria-hidden="true"><${StatusGlyph} status=${glyph} /></span>${status} <b>${count(counts[/** @type {Status} */ (status)])}</b>
+        </button>`)}
+    </div>
+    <select class="sortby sites" aria-label="Sort sites by" value=${query.sort}
+            onChange=${(/** @type {{target: HTMLSelectElement}} */ event) => filter({sort: event.target.value})}>
+      <option value="">Worst first</option>
+      ${COLUMNS.map(([label, first]) => html`
+        <option key=${label} value=${query.sort === reversed(first) ? query.sort : first}>${label}</option>`)}
+    </select>`;
+}
+
+/** The dates from two to 35 days ago, in the browser's time zone. */
+function earlierDates() {
+  const now = new Date();
+  return Array.from({length: MAX_AGE_DAYS - 1}, (_, index) =>
+    new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() - 2 - index)).toISOString().slice(0, 10));
+}
+
+/** @param {{query: Query, filter: (change: Partial<Query>) => void}} props */
+function DayFilter({query, filter}) {
+  // A date from the URL is offered too, so that the list always shows what is being checked.
+  const days = new Set(['today', 'yesterday', ...earlierDates(), query.complete || 'today']);
+  return html`
+    <select aria-label="Check that a day is complete" value=${query.complete}
+            onChange=${(/** @type {{target: HTMLSelectElement}} */ event) => filter({complete: event.target.value})}>
+      <option value="">${query.complete ? 'All sites' : 'Check a day …'}</option>
+      ${[...days].map(day => html`<option key=${day} value=${day}>Not complete ${/^\d/.test(day) ? `on ${day}` : day}</option>`)}
+    </select>
+    ${query.complete && html`
+      <input type="text" placeholder="All bridges" aria-label="Check only this bridge" value=${query.bridge}
+             onInput=${(/** @type {{target: HTMLInputElement}} */ event) => filter({bridge: event.target.value})} />`}`;
 }
 
 /**
@@ -247,5 +300,6 @@ function BridgeLine({bridge}) {
     <li>
       <b>${bridge.name}</b> ${bridge.status}${bridge.reason && `: ${inPlainTerms(bridge.reason)}`}
       <p class="muted">${facts.filter(fact => fact).join(', ')}</p>
+      <p class="muted">${reportedClaim(bridge)}</p>
     </li>`;
 }

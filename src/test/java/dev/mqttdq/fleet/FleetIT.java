@@ -141,6 +141,8 @@ class FleetIT {
                         SiteTableTest.report(now, "ok", 0, 0).replace("letters\":0", "letters\":5000"),
                         "'problem':'the new configuration was rejected','config_hash':'9c1d04e7','free_bytes':3221225472,"
                                 + "'certificate_expiry':'2020-03-01T00:00:00Z'"));
+        reports.put("mqtt-dq/plant-10", claiming(now, now, "null"));
+        reports.put("mqtt-dq/plant-11", claiming(now, now.minus(Duration.ofDays(3)), "'<b>paused</b>'"));
         reports.put("mqtt-dq/stray", "1");
         retain(reports);
         ServiceProcess.Builder builder = headquarters().property("mqtt-dq.fleet.stale_after_s", "3600");
@@ -189,6 +191,13 @@ class FleetIT {
                             "mqtt_dq_site_up{node=\"d\"} 1")
                     .hasSize(11);
         }
+    }
+
+    /** A report with a claim that began a week ago, and a doubt. */
+    private static String claiming(Instant now, Instant until, String reason) {
+        String fields = "'reason':%s,'complete':{'from':%d,'until':%d,'reason':'new','doubts':{'qos0':%3$d}}"
+                .formatted(reason, now.minus(Duration.ofDays(7)).getEpochSecond(), until.getEpochSecond());
+        return SiteTableTest.report(now, "ok", 0, 0).replace("\"reason\":null", fields.replace('\'', '"'));
     }
 
     private ServiceProcess.Builder headquarters() {
