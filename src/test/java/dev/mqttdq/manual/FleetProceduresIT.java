@@ -68,6 +68,18 @@ class FleetProceduresIT {
         }
     }
 
+    /** ProofOfDeliveryIT has the days that are known. */
+    @Test
+    void theDailyCheckDoesNotCountASiteThatOpenedLater() {
+        startOk(site("plant-7", "data"));
+        String check = steps("Check that yesterday is complete").get(0);
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(run(headquarters, check))
+                        .contains("0 of 1 site is complete")
+                        .containsPattern("plant-7 .* no claim before [-\\d: ]+: new data directory or bridge"));
+    }
+
     @Test
     void aRolloutWithARenameIsTakenBack() throws IOException {
         ServiceProcess.Builder builder = site("plant-7", "data");
