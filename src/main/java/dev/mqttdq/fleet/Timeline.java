@@ -202,7 +202,7 @@ final class Timeline {
         for (Span span : spans()) {
             Span before = previous.put(span.kind(), span);
             if (before != null) {
-                spaces.add(new Span(before.until(), span.from(), span.kind()));
+                spaces.add(new Span(/* from= */ before.until(), /* until= */ span.from(), span.kind()));
             }
         }
         return with(Collections.min(spaces, Comparator.comparingLong(Span::length)), 0)
