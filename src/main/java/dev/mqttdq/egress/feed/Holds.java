@@ -1,5 +1,6 @@
 package dev.mqttdq.egress.feed;
 
+import dev.mqttdq.egress.retry.HangUp;
 import dev.mqttdq.egress.retry.RetryBudget;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.OrderKey;
@@ -8,18 +9,20 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,11 +78,22 @@ public final class Holds {
         @Nullable
         RetryBudget paidBy;
 
+        /** The last hang-up of a key that is held for {@link Hold#HUNG_UP}; null for any other reason. */
+        @Nullable
+        HangUp hangUp;
+
+        /** Whether a key that waits for a subscriber has had one before. */
+        boolean hadSubscriber;
+
+        /** When the hold or its last {@link Probe} began. */
+        long triedAtNanos;
+
         /** Ends the delay; null if only a call of {@link #retry} or {@link #release} ends the wait. */
         @Nullable
         Future<?> timer;
 
-        Entry(String key, long number) {
+        Entry(String key, long number, long nowNanos) {
+            triedAtNanos = nowNanos;
             this.key = key;
             this.number = number;
         }
@@ -90,6 +104,13 @@ public final class Holds {
             }
         }
     }
+
+    /**
+     * A key that waits for a subscriber, and whose first message could be resent to find out whether it has one.
+     *
+     * @param idleNanos the time since its hold or its last probe began
+     */
+    public record Probe(boolean hadSubscriber, long idleNanos, Runnable begin) {}
 
     private final SerialLoop loop;
     private final Predicate<Hold> stopsPartition;
@@ -132,9 +153,7 @@ public final class Holds {
 
     /** Holds the key of a message for a delay. A key that already waits for this reason keeps its earlier delay. */
     public void hold(StoredMessage first, Hold why, @Nullable Duration delay) {
-        String key = keyOf(first, why);
-        Entry entry = entries.computeIfAbsent(why, any -> new HashMap<>())
-                .computeIfAbsent(key, any -> new Entry(key, holdCount++));
+        Entry entry = entryOf(first, why);
         if (entry.state != State.WAITING) {
             entry.state = State.WAITING;
             entry.firstOffset = first.offset();
@@ -142,6 +161,49 @@ public final class Holds {
             entry.paidBy = null;
             entry.timer = delay == null ? null : loop.schedule(delay, () -> delayEnded(entry, why));
         }
+    }
+
+    private Entry entryOf(StoredMessage message, Hold why) {
+        return entries.computeIfAbsent(why, any -> new LinkedHashMap<>())
+                .computeIfAbsent(keyOf(message, why), key -> new Entry(key, holdCount++, loop.nanoTime()));
+    }
+
+    /**
+     * Holds the key of a message that has hung up. The record belongs to the key, because the message that follows or
+     * replaces a failing one is likely to fail too.
+     */
+    void hungUp(StoredMessage message, HangUp hangUp) {
+        hold(message, Hold.HUNG_UP);
+        entryOf(message, Hold.HUNG_UP).hangUp = hangUp;
+    }
+
+    /** The last hang-up of the message's key; null if there was none, or the remote has responded since. */
+    @Nullable
+    HangUp hangUp(StoredMessage message) {
+        Entry entry = hasAny(Hold.HUNG_UP) ? find(keyOf(message, Hold.HUNG_UP), Hold.HUNG_UP) : null;
+        return entry == null ? null : entry.hangUp;
+    }
+
+    void forEachHangUp(BiConsumer<String, HangUp> action) {
+        entries.getOrDefault(Hold.HUNG_UP, Map.of())
+                .forEach((key, entry) -> action.accept(key, Objects.requireNonNull(entry.hangUp)));
+    }
+
+    /** Holds the key of a message that has reached no subscriber, although its topic has had one before. */
+    public void lostSubscriber(StoredMessage message, Hold why) {
+        hold(message, why);
+        entryOf(message, why).hadSubscriber = true;
+    }
+
+    /** The keys that are held for this reason and pass the test, in the order of their holds. */
+    public Stream<Probe> probes(Hold why, Predicate<String> test) {
+        long now = loop.nanoTime();
+        return entries.getOrDefault(why, Map.of()).values().stream()
+                .filter(entry -> test.test(entry.key))
+                .map(entry -> new Probe(entry.hadSubscriber, now - entry.triedAtNanos, () -> {
+                    entry.triedAtNanos = now;
+                    retry(entry.key, why);
+                }));
     }
 
     private void delayEnded(Entry entry, Hold why) {
@@ -166,7 +228,7 @@ public final class Holds {
 
     /** Whether the key of this message has been rejected so often that its retries are lasting. */
     public boolean isLasting(StoredMessage message) {
-        Entry entry = entries.containsKey(Hold.REJECTED) ? find(keyOf(message, Hold.REJECTED), Hold.REJECTED) : null;
+        Entry entry = hasAny(Hold.REJECTED) ? find(keyOf(message, Hold.REJECTED), Hold.REJECTED) : null;
         return entry != null && entry.lastingBytes > 0;
     }
 
@@ -238,6 +300,10 @@ public final class Holds {
         onResume.accept(key);
     }
 
+    public void releaseAll(Hold why) {
+        releaseIf(why, (key, offset) -> true);
+    }
+
     /** @param test receives each key that is held for this reason, and the offset of the message that caused it */
     void releaseIf(Hold why, BiPredicate<String, Long> test) {
         entries.getOrDefault(why, Map.of()).entrySet().stream()
@@ -280,13 +346,18 @@ public final class Holds {
         return entries.getOrDefault(why, Map.of()).get(key);
     }
 
+    /** Whether any key is held for this reason. */
+    public boolean hasAny(Hold why) {
+        return entries.containsKey(why);
+    }
+
     public boolean contains(String key, Hold why) {
         return find(key, why) != null;
     }
 
     /** Whether the key of this message is held for this reason. */
     public boolean contains(StoredMessage message, Hold why) {
-        return entries.containsKey(why) && contains(keyOf(message, why), why);
+        return hasAny(why) && contains(keyOf(message, why), why);
     }
 
     public boolean isRetrying(String key, Hold why) {

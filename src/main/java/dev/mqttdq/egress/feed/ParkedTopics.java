@@ -368,7 +368,7 @@ final class ParkedTopics {
 
         /** A message of this topic has left the queue, so the following ones may be sent in batches. */
         void removed(long offset) {
-            if (inRound.remove(offset) != null && !attempts.hangUps().containsKey(topic)) {
+            if (inRound.remove(offset) != null && !holds.contains(topic, Hold.HUNG_UP)) {
                 batch = RESUMED_BATCH;
             }
             resume();

@@ -584,13 +584,12 @@ public final class PartitionFeed {
 
     /** The last hang-up on the message's topic; null if there was none, or the remote has responded since. */
     public @Nullable HangUp hangUp(StoredMessage message) {
-        return attempts.hangUps().isEmpty() ? null : attempts.hangUps().get(keyOf(message));
+        return holds.hangUp(message);
     }
 
     /** Records a hang-up on the message's topic. Call it before the message's delivery completes. */
     public void hungUp(StoredMessage message, HangUp hangUp) {
-        attempts.hangUps().put(keyOf(message), hangUp);
-        holds.hold(message, Hold.HUNG_UP);
+        holds.hungUp(message, hangUp);
     }
 
     /** Whether the message is a suspect that has not yet failed alone, and neither has another message of its topic. */
@@ -606,12 +605,15 @@ public final class PartitionFeed {
 
     /** The remote has responded to the message. Returns the hang-up that this ends, or null. */
     public @Nullable HangUp responded(StoredMessage message) {
+        HangUp ended = hangUp(message);
         holds.release(keyOf(message), Hold.HUNG_UP);
-        return attempts.hangUps().remove(keyOf(message));
+        return ended;
     }
 
     public Collection<HangUp> hangUps() {
-        return attempts.hangUps().values();
+        List<HangUp> hangUps = new ArrayList<>();
+        holds.forEachHangUp((topic, hangUp) -> hangUps.add(hangUp));
+        return hangUps;
     }
 
     /**
@@ -619,7 +621,7 @@ public final class PartitionFeed {
      * its topic.
      */
     public void addAwaitingSlot(Map<Runnable, HangUp> awaiting) {
-        attempts.hangUps().forEach((topic, hangUp) -> {
+        holds.forEachHangUp((topic, hangUp) -> {
             if (parked.isRetryable(topic) && holds.of(topic).equals(Set.of(Hold.HUNG_UP))) {
                 awaiting.put(() -> holds.retry(topic, Hold.HUNG_UP), hangUp);
             }
@@ -672,7 +674,7 @@ public final class PartitionFeed {
         return attempts.hasSuspects();
     }
 
-    /** Forgets the suspects, hang-ups and holds whose messages have left the store in the meantime. */
+    /** Forgets the suspects and holds whose messages have left the store in the meantime. */
     public void forgetDropped() {
         reportUse(queue.snapshot());
         boolean exhausted = inflight.isEmpty() && isExhausted();
@@ -685,12 +687,8 @@ public final class PartitionFeed {
             }
             return !parked.contains(key) && !inflight.contains(offset) && (exhausted || lastOffset > offset);
         };
-        attempts.hangUps()
-                .entrySet()
-                .removeIf(entry -> gone.test(entry.getKey(), entry.getValue().offset()));
-        holds.releaseIf(Hold.HUNG_UP, (topic, offset) -> !attempts.hangUps().containsKey(topic));
         for (Hold why : holds.reasons()) {
-            holds.releaseIf(why, (key, offset) -> why != Hold.HUNG_UP && gone.test(key, offset));
+            holds.releaseIf(why, gone);
         }
     }
 

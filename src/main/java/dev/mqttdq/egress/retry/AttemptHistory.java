@@ -2,9 +2,7 @@ package dev.mqttdq.egress.retry;
 
 import dev.mqttdq.store.StoredMessage;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -26,11 +24,6 @@ public final class AttemptHistory {
 
     private final TreeMap<Long, Failures> byOffset = new TreeMap<>();
     private final TreeSet<Long> suspects = new TreeSet<>();
-
-    /**
-     * The hang-ups are kept by topic, because the message that follows or replaces a failing one is likely to fail too.
-     */
-    private final Map<String, HangUp> hangUps = new LinkedHashMap<>();
 
     /**
      * The messages that {@code live_first} has read ahead of older ones. Reading in order skips them, although they are
@@ -67,14 +60,6 @@ public final class AttemptHistory {
         Failures earlier = of(offset);
         byOffset.put(offset, new Failures(earlier.attempts, earlier.closes + 1));
         return earlier.closes + 1;
-    }
-
-    /**
-     * Returns a live view of the hang-ups by topic. A topic stays in it until the remote responds to one of its
-     * messages, or it has none left.
-     */
-    public Map<String, HangUp> hangUps() {
-        return hangUps;
     }
 
     public void suspect(long offset) {

@@ -93,7 +93,7 @@ final class SubscriberWatch {
         server = remote.broker();
         automatic = settings.hasAutoSubscriberWait();
         reason = settings.remote().isLocal() ? Hold.NO_LOCAL_SUBSCRIBER : Hold.NO_SUBSCRIBER;
-        unheard = new UnheardMessages(reason, inflight);
+        unheard = new UnheardMessages(reason, feeds, inflight);
         rewound();
     }
 

@@ -1,7 +1,9 @@
 package dev.mqttdq.egress.send;
 
 import dev.mqttdq.egress.feed.Hold;
+import dev.mqttdq.egress.feed.Holds.Probe;
 import dev.mqttdq.egress.feed.PartitionFeed;
+import dev.mqttdq.egress.feed.PartitionFeeds;
 import dev.mqttdq.message.OrderKey;
 import dev.mqttdq.message.Qos;
 import java.time.Duration;
@@ -9,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -41,10 +42,8 @@ final class UnheardMessages {
     }
 
     private final Hold reason;
+    private final PartitionFeeds feeds;
     private final Collection<Delivery> inflight;
-
-    /** The held keys in the order of their probes, and whether each is known to have had a subscriber. */
-    private final Map<Key, Boolean> held = new LinkedHashMap<>();
 
     /** By key, the held messages after which later messages of that key are still in flight. */
     private final Map<Key, List<Delivery>> followed = new HashMap<>();
@@ -53,7 +52,8 @@ final class UnheardMessages {
     private long nextProbeNanos;
 
     /** @param inflight a live view of the sender's deliveries */
-    UnheardMessages(Hold reason, Collection<Delivery> inflight) {
+    UnheardMessages(Hold reason, PartitionFeeds feeds, Collection<Delivery> inflight) {
+        this.feeds = feeds;
         this.reason = reason;
         this.inflight = inflight;
     }
@@ -63,7 +63,7 @@ final class UnheardMessages {
     }
 
     boolean isEmpty() {
-        return held.isEmpty();
+        return !feeds.any(feed -> feed.holds().hasAny(reason));
     }
 
     /**
@@ -84,13 +84,15 @@ final class UnheardMessages {
 
     /** @param isKnown whether its topic has had a subscriber before */
     void add(Delivery delivery, boolean isKnown, long nowNanos) {
-        if (held.isEmpty()) {
+        if (isEmpty()) {
             probeNanos = FIRST_PROBE_NANOS;
             nextProbeNanos = nowNanos + probeNanos;
         }
         Key key = keyOf(delivery);
-        held.merge(key, isKnown, Boolean::logicalOr);
         key.feed.retryLater(delivery.message, reason, null);
+        if (isKnown) {
+            key.feed.holds().lostSubscriber(delivery.message, reason);
+        }
         followed.computeIfAbsent(key, any -> new ArrayList<>()).add(delivery);
         forgetUnlessFollowed(key, delivery);
     }
@@ -108,18 +110,19 @@ final class UnheardMessages {
      *     accepted that one too, so it counts as delivered, as it would without a wait.
      */
     void accepted(Delivery delivery, Consumer<Delivery> overtaken) {
-        if (held.isEmpty() && followed.isEmpty()) {
+        if (followed.isEmpty() && !delivery.feed.holds().hasAny(reason)) {
             return;
         }
         Key key = keyOf(delivery);
         if (!delivery.hadNoSubscribers()) {
+            boolean wasHeld = key.feed.holds().contains(key.key, reason);
             for (Delivery earlier : followed.getOrDefault(key, List.of())) {
                 if (earlier.message.offset() < delivery.message.offset() && key.feed.reclaim(earlier.message)) {
                     overtaken.accept(earlier);
                 }
             }
             followed.remove(key);
-            if (held.containsKey(key)) {
+            if (wasHeld) {
                 releaseAll();
             }
         }
@@ -131,30 +134,24 @@ final class UnheardMessages {
         if (nowNanos - nextProbeNanos < 0) {
             return Duration.ofNanos(nextProbeNanos - nowNanos);
         }
-        held.keySet().stream().filter(key -> !key.mayWait()).toList().forEach(this::release);
-        held.keySet().removeIf(key -> !key.feed.holds().contains(key.key, reason));
+        feeds.all().stream()
+                .filter(feed -> !new Key(feed, OrderKey.ALL).mayWait())
+                .forEach(feed -> feed.holds().release(OrderKey.ALL, reason));
         // A topic that has had a subscriber is probed first. Any other may never get one, so its probe shows less.
-        held.entrySet().stream()
-                .filter(entry -> entry.getKey().feed.isRetryable(entry.getKey().key))
-                .max(Comparator.comparing(Map.Entry::getValue))
-                .map(Map.Entry::getKey)
+        feeds.all().stream()
+                .flatMap(feed -> feed.holds().probes(reason, feed::isRetryable))
+                .max(Comparator.comparing(Probe::hadSubscriber).thenComparingLong(Probe::idleNanos))
                 .ifPresent(next -> {
-                    held.put(next, held.remove(next));
                     probeNanos = Math.min(MAX_PROBE_NANOS, 2 * probeNanos);
                     nextProbeNanos = nowNanos + probeNanos;
-                    next.feed.holds().retry(next.key, reason);
+                    next.begin().run();
                 });
         return Duration.ofNanos(probeNanos);
     }
 
     /** Sends the messages of all held keys again. */
     void releaseAll() {
-        List.copyOf(held.keySet()).forEach(this::release);
-    }
-
-    private void release(Key key) {
-        held.remove(key);
-        key.feed.holds().release(key.key, reason);
+        feeds.forEach(feed -> feed.holds().releaseAll(reason));
     }
 
     /** Nothing is in flight any more. The keys stay held. */
