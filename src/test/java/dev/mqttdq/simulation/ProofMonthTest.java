@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("simulation")
 class ProofMonthTest {
 
-    private static final String SETTINGS = ProofSite.bridge("up", "");
+    private static final String SETTINGS =
+            ProofSite.bridge("up", "pool_size = 1") + "remotes.cloud.max_reconnect_delay_s = 60";
     private static final int OPEN_HOURS = 14;
 
     @Test

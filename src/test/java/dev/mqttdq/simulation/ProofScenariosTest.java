@@ -286,6 +286,25 @@ class ProofScenariosTest {
         assertBeginsAfter(denied, "dead");
     }
 
+    /** Without a clock battery, a gateway boots with the time of its last shutdown, or with a fixed date. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 11, 10_000})
+    void nightlyBootsWithAWrongClockKeepThePeriod(int hoursBehind) {
+        Instant from = start(PLAIN).completeFrom();
+        for (int night = 0; night < 3; night++) {
+            shop.publish();
+            site.kill(true);
+            site.run(ofHours(10));
+            shop.clockError = ofHours(-hoursBehind);
+            start(PLAIN);
+            shop.clockError = Duration.ZERO;
+            shop.run(ofMinutes(1));
+
+            assertThat(shop.claim().completeFrom()).isEqualTo(from);
+            assertUntil(shop.now());
+        }
+    }
+
     @Test
     void aRenameDuringARestartContinuesThePeriod() {
         Instant from = start(PLAIN).completeFrom();

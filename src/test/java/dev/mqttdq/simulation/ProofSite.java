@@ -141,8 +141,7 @@ final class ProofSite implements AutoCloseable {
     }
 
     /** Refutes the claim if it is false. Its times are those of the site's clock, so that must be right. */
-    void audit() {
-        CompletenessReport claim = claim();
+    private void audit(CompletenessReport claim) {
         if (claim.completeFrom() != null && clockError.isZero()) {
             assertThat(unconfirmed.entrySet())
                     .as("unconfirmed at %s within %s", now(), claim)
@@ -164,8 +163,9 @@ final class ProofSite implements AutoCloseable {
     void run(Duration duration, Duration interval, Consumer<CompletenessReport> reports) {
         for (long left = duration.toMillis(); left > 0; left -= interval.toMillis()) {
             site.run(Duration.ofMillis(Math.min(left, interval.toMillis())));
-            audit();
-            reports.accept(claim());
+            CompletenessReport claim = claim();
+            audit(claim);
+            reports.accept(claim);
         }
     }
 

@@ -59,22 +59,34 @@ final class ClaimStore {
         return stored;
     }
 
-    /** Whether {@link #update} has work. */
+    /**
+     * Whether {@link #update} has work.
+     *
+     * @param claim null if the file must be absent
+     */
     boolean isDue(@Nullable Content claim) {
+        return isOutdated(claim) || (claim != null && isWorthWriting(claim));
+    }
+
+    /** Whether the file may claim more than is true. */
+    private boolean isOutdated(@Nullable Content claim) {
         Content stored = written;
-        if (claim == null || (stored != null && stored.from() != claim.from())) {
-            return stored != null || deletionFailed;
+        if (stored == null) {
+            return deletionFailed;
         }
+        return claim == null || claim.from() != stored.from();
+    }
+
+    private boolean isWorthWriting(Content claim) {
+        Content stored = written;
         long now = clock.millis();
-        if (stored != null && hasNewDoubt(claim, stored)) {
-            return true;
-        }
-        if (stored == null || now < pausedUntil) {
-            return deletionFailed || now >= pausedUntil;
+        if (stored == null) {
+            return now >= pausedUntil;
         }
         long progress = claim.until() - stored.until();
         boolean outageBegan = now - claim.until() >= OUTAGE_MILLIS && progress >= OUTAGE_MILLIS;
-        return progress >= INTERVAL_MILLIS || outageBegan;
+        boolean isStale = progress >= INTERVAL_MILLIS || outageBegan;
+        return hasNewDoubt(claim, stored) || (isStale && now >= pausedUntil);
     }
 
     private static boolean hasNewDoubt(Content claim, Content stored) {
@@ -84,11 +96,10 @@ final class ClaimStore {
 
     /** Brings the file up to date. The caller must hold this object's lock while it reads the claim. */
     synchronized void update(@Nullable Content claim) {
-        Content stored = written;
-        boolean isOutdated = claim == null || (stored != null && stored.from() != claim.from());
-        if (claim == null || isOutdated || (deletionFailed && clock.millis() < pausedUntil)) {
+        if (isOutdated(claim)) {
             delete();
-        } else {
+        } else if (claim != null && isWorthWriting(claim)) {
+            Content stored = written;
             write(stored == null ? claim : withDoubtsAhead(claim, stored));
         }
     }
@@ -116,7 +127,8 @@ final class ClaimStore {
             deletionFailed = false;
         } catch (StorageException e) {
             failures.warn(log, "{}: cannot save the complete period: {}; retrying", bridge, e.getMessage());
-            if (stored == null || stored.from() != claim.from() || hasNewDoubt(claim, stored)) {
+            // The failed write may have left either version.
+            if (stored == null || isOutdated(claim) || hasNewDoubt(claim, stored)) {
                 delete();
             }
         }

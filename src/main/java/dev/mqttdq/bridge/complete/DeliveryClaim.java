@@ -33,7 +33,7 @@ public final class DeliveryClaim implements LossObserver {
     private final Catalog catalog;
     private final InstantSource clock;
     private final Executor blockingTasks;
-    private final Claim claim;
+    private final ClaimState claim;
     private final ClaimStore store;
     private final AtomicBoolean saving = new AtomicBoolean();
 
@@ -58,7 +58,7 @@ public final class DeliveryClaim implements LossObserver {
         this.catalog = catalog;
         this.clock = clock;
         this.blockingTasks = blockingTasks;
-        claim = new Claim(clock);
+        claim = new ClaimState(clock);
         store = new ClaimStore(bridge, new ClaimFile(catalog, bridge), clock, nanoTime);
     }
 
@@ -119,9 +119,7 @@ public final class DeliveryClaim implements LossObserver {
             }
             suspended = false;
             subject = new Subject(node, queue.location(), storage.sync() == StorageSettings.Sync.ALWAYS);
-            if (store.isDue(toStore())) {
-                store.update(toStore());
-            }
+            store.update(toStore());
         }
     }
 
@@ -179,8 +177,8 @@ public final class DeliveryClaim implements LossObserver {
             Content last = now == null ? null : claim.toStore(now.node, now.queue);
             if (now != null && last != null && (now.survivesPowerFailure || isEmpty)) {
                 store.write(last);
-            } else if (store.isDue(null)) {
-                store.delete();
+            } else {
+                store.update(null);
             }
         }
     }

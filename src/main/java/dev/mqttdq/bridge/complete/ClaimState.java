@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The period and the doubts of a {@link DeliveryClaim}, in memory. Its times are those of the message clock, so a step
  * of the system clock moves them together with the arrival times of the messages. Thread-safe; no method blocks.
  */
-final class Claim {
+final class ClaimState {
 
     private static final long NOT_BEGUN = Long.MIN_VALUE;
 
@@ -38,7 +38,7 @@ final class Claim {
      */
     private boolean isMisdated;
 
-    Claim(InstantSource clock) {
+    ClaimState(InstantSource clock) {
         this.clock = clock;
     }
 
