@@ -23,7 +23,6 @@ import org.springframework.context.ConfigurableApplicationContext;
  */
 @RequiresPrograms("mosquitto")
 @Tag("slow")
-@Tag("ci")
 class EditorIT {
 
     private static final String FILE = """

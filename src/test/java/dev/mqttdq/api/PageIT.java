@@ -34,7 +34,6 @@ class PageIT {
 
     @Test
     @Tag("slow")
-    @Tag("ci")
     void showsEveryState() throws Exception {
         run("page.mjs");
     }

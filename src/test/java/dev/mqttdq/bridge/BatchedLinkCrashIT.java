@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The documented sender and receiver as two processes, with a mosquitto without persistence between them. */
 @Tag("slow")
 @RequiresPrograms("mosquitto")
-@Tag("ci")
 class BatchedLinkCrashIT {
 
     private static final String[] TOPICS = {"devices/1", "devices/2", "devices/3", "devices/4", "devices/5"};

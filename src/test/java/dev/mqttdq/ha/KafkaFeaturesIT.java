@@ -88,7 +88,6 @@ class KafkaFeaturesIT {
     }
 
     @Test
-    @Tag("ci")
     void aBacklogGetsItsArrivalTimes() {
         long before = System.currentTimeMillis();
         fill("b", "b/late", 20);

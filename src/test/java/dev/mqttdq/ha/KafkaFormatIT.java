@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KafkaFormatIT {
     @ParameterizedTest
     @ValueSource(ints = 1)
-    @Tag("ci")
+    @Tag("upgrades")
     void storedDataOpensWhole(int format, @TempDir Path directory) throws IOException {
         KafkaCluster kafka = KafkaCluster.shared();
         String deployment = "format-" + format;
@@ -81,7 +81,7 @@ class KafkaFormatIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("upgrades")
     void format2HasUngrantedFiltersAndRestoredCopies(@TempDir Path directory) throws IOException {
 
         KafkaCluster kafka = KafkaCluster.shared();
@@ -122,7 +122,7 @@ class KafkaFormatIT {
 
     @ParameterizedTest
     @MethodSource("format3AndTheLatestRelease")
-    @Tag("ci")
+    @Tag("upgrades")
     void format3HasBatchedLinksAndKeptMessages(String deployment, @TempDir Path directory) throws IOException {
         verifyBatchedLinksAndKeptMessages(deployment, directory);
     }
@@ -177,7 +177,7 @@ class KafkaFormatIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("upgrades")
     void instancesOfTheLatestReleaseUpgradeOneByOneWithABacklog(@TempDir Path directory) {
         String bridges = Site.bridge("a", "a/#", "") + Site.bridge("b", "b/#", "");
         try (Site site = new Site(KafkaCluster.shared(), "rolling", directory, 2, bridges);

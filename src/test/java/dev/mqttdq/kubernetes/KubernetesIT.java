@@ -55,6 +55,24 @@ class KubernetesIT {
 
     @Test
     @Tag("ci")
+    void theChartInstallsAndAnEditOfTheConfigMapLosesNothing(Kubelet kubelet) {
+        Site site = new Site(kubelet, "short");
+        try (Traffic traffic = new Traffic()) {
+            site.values("", "");
+            site.install(CHART);
+            site.awaitHealthy(1);
+            traffic.begin();
+
+            site.edit("bridges.north.max_inflight = 7");
+            site.awaitSetting(MAX_INFLIGHT, "7");
+
+            traffic.assertNothingLost();
+            traffic.assertQueueComplete(site.pod(0), site.queue);
+            assertThat(site.pod(0).starts()).isOne();
+        }
+    }
+
+    @Test
     void oneReplicaSurvivesEditsOutagesAndKubectlScale(Kubelet kubelet) {
         Site site = new Site(kubelet, "single");
         try (Traffic traffic = new Traffic()) {

@@ -28,8 +28,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
@@ -37,7 +35,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Secures a running site step by step, by reloads, and publishes with mosquitto's clients. */
 @Tag("slow")
-@Tag("ci")
 @RequiresPrograms({"bash", "mosquitto_pub", "mosquitto_passwd"})
 class SecuredDevicesIT {
 
@@ -79,9 +76,18 @@ class SecuredDevicesIT {
         cloud.close();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void confinesDevicesWithPasswordsAndCertificates(boolean nativeCrypto) throws Exception {
+    @Test
+    @Tag("ci")
+    void confinesDevicesWithPasswordsAndCertificates() throws Exception {
+        assertThatDevicesAreConfined(true);
+    }
+
+    @Test
+    void confinesDevicesWithoutTheNativeCryptography() throws Exception {
+        assertThatDevicesAreConfined(false);
+    }
+
+    private void assertThatDevicesAreConfined(boolean nativeCrypto) throws Exception {
         configure("");
         service = builder.env("MQTT_DQ_NATIVE_CRYPTO", Boolean.toString(nativeCrypto))
                 .start()
@@ -178,6 +184,7 @@ class SecuredDevicesIT {
     }
 
     @Test
+    @Tag("ci")
     void leavesAnHttpPortToTheWebServerAndOpensItsOtherPorts() throws Exception {
         configure(user + tls + "ws_port = " + builder.port());
         service = builder.start().awaitReady();

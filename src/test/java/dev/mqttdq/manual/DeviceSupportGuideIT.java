@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the guide to supporting a device as written, except for port numbers. */
 @Tag("slow")
-@Tag("ci")
 @RequiresPrograms({"bash", "mosquitto", "mosquitto_passwd", "mosquitto_sub"})
 class DeviceSupportGuideIT {
 

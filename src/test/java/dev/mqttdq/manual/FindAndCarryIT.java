@@ -37,7 +37,6 @@ import tools.jackson.databind.json.JsonMapper;
 /** Follows the recipe for carrying a backlog from a site without a link to a second service. */
 @RequiresPrograms({"bash", "mosquitto"})
 @Tag("slow")
-@Tag("ci")
 class FindAndCarryIT {
 
     private static final ManualPage PAGE = ManualPage.read(Path.of("docs/operations/find-and-carry.md"));
@@ -181,6 +180,7 @@ class FindAndCarryIT {
     }
 
     @Test
+    @Tag("ci")
     void anImportStopsAtEachLimitAndContinuesWithoutADuplicate() throws Exception {
         String line = "{\"topic\":\"t/%d/x\",\"time\":\"" + Instant.now() + "\",\"qos\":1,\"payload\":\"%d " + PADDING
                 + "\",\"encoding\":\"text\"}\n";

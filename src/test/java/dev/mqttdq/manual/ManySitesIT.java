@@ -52,7 +52,6 @@ class ManySitesIT {
 
     @Test
     @Tag("slow")
-    @Tag("ci")
     void eachSiteAppearsUnderItsOwnName() {
         Mosquitto cloud = commonBroker();
         Mosquitto central = own(Mosquitto.started());

@@ -192,7 +192,6 @@ class TutorialsIT {
     @Test
     @RequiresPrograms("node")
     @Tag("slow")
-    @Tag("ci")
     void mqttJsConsumer() throws Exception {
         Path modules = Programs.mqttJsModules();
         Path link = Files.createSymbolicLink(directory.resolve("node_modules"), modules);
@@ -205,7 +204,6 @@ class TutorialsIT {
 
     @Test
     @Tag("slow")
-    @Tag("ci")
     void pahoConsumer() throws Exception {
         consume("python", "consumer.py", "PATH=" + Programs.pythonWithPaho().getParent() + ":$PATH\n");
     }
@@ -243,7 +241,6 @@ class TutorialsIT {
 
     @Test
     @Tag("slow")
-    @Tag("ci")
     @RequiresPrograms({"cc", "mosquitto_passwd"})
     void deviceCommands() throws Exception {
         Programs.assumeInstalled(

@@ -52,7 +52,6 @@ import tools.jackson.databind.json.JsonMapper;
 @RequiresPrograms("mosquitto")
 @Tag("system")
 @Tag("kafka")
-@Tag("ci")
 class OneQueueIT {
 
     private Mosquitto local;

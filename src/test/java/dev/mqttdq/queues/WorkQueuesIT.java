@@ -28,7 +28,6 @@ import tools.jackson.databind.JsonNode;
 
 /** Workers and devices on real connections to the packaged jar. Each test has a queue of its own. */
 @Tag("slow")
-@Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WorkQueuesIT {
 
@@ -97,6 +96,7 @@ class WorkQueuesIT {
     /** Both exceed what the listener accepts from one client before it pauses. */
     @ParameterizedTest
     @CsvSource({"5000, 10", "30, 100000"})
+    @Tag("ci")
     void aWorkerAcknowledgesBehindItsOwnPublishesToAFullQueue(int followUps, int bytes) {
         String name = "full" + followUps;
         create(name, "'when_full': 'wait', 'limits': {'max_message_count': 10}");
@@ -122,6 +122,7 @@ class WorkQueuesIT {
     }
 
     @Test
+    @Tag("ci")
     void aWorkerThatWaitsBeforeItsFirstJobCanAcknowledgeToo() {
         create("later", "'when_full': 'wait', 'limits': {'max_message_count': 1}");
         publish("later/job", "first");
@@ -154,6 +155,7 @@ class WorkQueuesIT {
                 "'source': 'listener', 'when_full': 'wait', 'limits': {'max_group_message_count': 1}; one full group",
                 "'group_levels': 1, 'priority_expression': 'message.qos'; order of a group"
             })
+    @Tag("ci")
     void conflictingSettingsAreRefused(String fields, String reason) {
         assertThat(request("conflict", fields).body()).contains("BAD_REQUEST", reason);
     }
@@ -177,6 +179,7 @@ class WorkQueuesIT {
     }
 
     @Test
+    @Tag("ci")
     void expiredMessagesLeaveWithoutAConsumer() {
         create("polls", "'limits': {'max_message_count': 20}");
         publish("polls/command", "valid");
@@ -202,6 +205,7 @@ class WorkQueuesIT {
     }
 
     @Test
+    @Tag("ci")
     void onlyTheJobThatCrashesAWorkerBecomesAVisibleDeadLetter() {
         create("crash", "'max_deliveries': 1");
         publish("crash/job", "a", "b", "c", "poison");
@@ -222,6 +226,7 @@ class WorkQueuesIT {
     }
 
     @Test
+    @Tag("ci")
     void aCloseEndsTheGracePeriod() {
         create("grace", "'unsubscribe_grace': '1h', 'max_deliveries': 1");
         publish("grace/job", "finished", "prefetched");
@@ -238,6 +243,7 @@ class WorkQueuesIT {
     }
 
     @Test
+    @Tag("ci")
     void aDeviceReadsOnlyItsGroupEvenAfterTheQueueIsRecreated() {
         create("fleet", "'group_levels': 2");
         try (WireClient device = WireClient.mqtt5(port, "a");

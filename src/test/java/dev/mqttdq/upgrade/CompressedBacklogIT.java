@@ -139,7 +139,7 @@ class CompressedBacklogIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("upgrades")
     void theFormerReleaseRefusesACompressedBacklogAndChangesNothing() throws IOException {
         try (ServiceProcess running = startPaused()) {
             storeUntil(() -> compressedSegments() == 1);

@@ -88,7 +88,7 @@ class UpgradeIT {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("upgrades")
     void threeInstancesOfTheLatestReleaseUpgradeOneByOneUnderTraffic() {
         List<ServiceProcess.Builder> builders = IntStream.range(0, 3)
                 .mapToObj(i -> ServiceProcess.builder("rolling-" + i, directory.resolve("data-" + i))
