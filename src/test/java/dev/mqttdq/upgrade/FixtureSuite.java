@@ -99,9 +99,7 @@ abstract class FixtureSuite {
                 StoredState state = new StoredState(fixture.split("-")[0], fixture, data, local, remote)) {
             Map<String, Set<String>> clientIds = new HashMap<>();
             for (String sessions : List.of("local-sessions.properties", "queue-sessions.properties")) {
-                // Sessions are stored with their broker's address, and the test broker has a new port.
-                Path file = data.resolve(sessions);
-                Files.writeString(file, Files.readString(file).replaceAll("(127.0.0.1\\\\:)\\d+", "$1" + local.port()));
+                moveSessions(data.resolve(sessions), local);
                 clientIds.put(sessions, clientIds(data, sessions));
             }
             assertHistoryOpens(data);
@@ -182,12 +180,16 @@ abstract class FixtureSuite {
         Path data = restore(ReleaseRecorder.SITE_AND_FLEET.resolve(fixture), directory);
         String siteId = Files.readAllLines(data.resolve("site-id")).get(1);
         try (Mosquitto local = Mosquitto.started();
-                Mosquitto cloud = Mosquitto.started();
-                ServiceProcess service = SiteAndFleet.service("fleet-" + fixture, data, local, cloud)
-                        .inside()
-                        .start()
-                        .awaitReady()) {
-            SiteAndFleet.verify(service, cloud, siteId);
+                Mosquitto cloud = Mosquitto.started()) {
+            moveSessions(data.resolve("local-sessions.properties"), local);
+            // The bridge would otherwise report its session as lost, and be "ok" only until it has noticed.
+            clientIds(data, "local-sessions.properties").forEach(id -> SiteAndFleet.createSession(local, id));
+            try (ServiceProcess service = SiteAndFleet.service("fleet-" + fixture, data, local, cloud)
+                    .inside()
+                    .start()
+                    .awaitReady()) {
+                SiteAndFleet.verify(service, cloud, siteId);
+            }
         }
     }
 
@@ -255,6 +257,11 @@ abstract class FixtureSuite {
         try (SharedJournal state = new SharedJournal("journal-" + fixture, data, partitions)) {
             state.startAndVerify();
         }
+    }
+
+    /** Sessions are stored with their broker's address, and the test broker has a new port. */
+    private static void moveSessions(Path file, TestBroker broker) throws IOException {
+        Files.writeString(file, Files.readString(file).replaceAll("(127.0.0.1\\\\:)\\d+", "$1" + broker.port()));
     }
 
     private static Path restore(Path archive, Path directory) throws IOException {

@@ -7,6 +7,8 @@ import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Publisher;
 import dev.mqttdq.testkit.ServiceProcess;
 import dev.mqttdq.testkit.TestBroker;
+import dev.mqttdq.testkit.WireClient;
+import io.netty.handler.codec.mqtt.MqttVersion;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
@@ -39,6 +41,17 @@ final class SiteAndFleet {
         try (Publisher site = Publisher.to(cloud)) {
             site.publish("mqtt-dq/plant-7", REPORT.getBytes(StandardCharsets.UTF_8), 1, true, new MqttProperties());
             await().until(() -> !service.json("/fleet").path("sites").isEmpty());
+        }
+    }
+
+    /** Gives a new broker the session that the bridge had at the recorded one. */
+    static void createSession(TestBroker local, String clientId) {
+        try (WireClient client = WireClient.connected(
+                local.port(),
+                connect -> connect.protocolVersion(MqttVersion.MQTT_3_1_1)
+                        .clientId(clientId)
+                        .cleanSession(false))) {
+            client.subscribe("a/#");
         }
     }
 
