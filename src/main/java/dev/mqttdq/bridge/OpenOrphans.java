@@ -11,6 +11,7 @@ import dev.mqttdq.store.QueueCounters;
 import dev.mqttdq.store.engine.OrphanQueue;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,7 +54,9 @@ final class OpenOrphans {
     private final Runnable reconcileSoon;
     private final StoredSelections selections;
     private final RepeatedWarning failures;
-    private final Map<LogId, Orphan> open = new ConcurrentHashMap<>();
+    /** Sorted, because the order of hashes depends on the data directory, and a simulated run must not. */
+    private final Map<LogId, Orphan> open = new ConcurrentSkipListMap<>(Comparator.comparing(LogId::location));
+
     private final Set<LogId> closing = ConcurrentHashMap.newKeySet();
 
     /** Set-aside queues that have turned out not to be empty, so that they are not closed and checked again. */
