@@ -68,6 +68,15 @@ enum Launch {
                 .env("MQTT_DQ_CACHE_DIR", home().resolve("cache").toString());
     }
 
+    /** The command {@code mqtt-dq} of the packages. */
+    List<String> command() throws IOException {
+        return List.of(
+                "env",
+                "JAVA_HOME=" + JAVA_HOME,
+                "MQTT_DQ_CACHE_DIR=" + home().resolve("cache"),
+                install().toString());
+    }
+
     /** The launcher's cache has the same content as the image's {@code /app}. */
     private ServiceProcess.Builder image(ServiceProcess.Builder service) throws IOException {
         install();
