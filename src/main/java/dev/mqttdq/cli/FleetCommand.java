@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 @Command(name = "fleet", description = "List the sites that a service monitors, worst first.")
 final class FleetCommand extends ServiceCommand implements Callable<Integer> {
@@ -96,7 +97,8 @@ final class FleetCommand extends ServiceCommand implements Callable<Integer> {
         }
         JsonNode body = service()
                 .get(ServiceClient.BRIDGE_API + "/fleet?limit=" + limit + "&status=" + ServiceClient.encode(status)
-                        + "&search=" + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort));
+                        + "&search=" + ServiceClient.encode(search) + "&sort=" + ServiceClient.encode(sort)
+                        + "&bridges=" + json);
         FleetResponse fleet = Responses.read(body, FleetResponse.class);
         if (json) {
             terminal.printJson(body);
@@ -124,10 +126,13 @@ final class FleetCommand extends ServiceCommand implements Callable<Integer> {
                         + "&zone=" + ServiceClient.encode(ZoneId.systemDefault().getId())
                         + "&bridge=" + ServiceClient.encode(bridge) + "&strict=" + strict
                         + "&search=" + ServiceClient.encode(search) + "&limit=" + limit);
-        FleetDayResponse day = Responses.read(body, FleetDayResponse.class);
         if (json) {
             terminal.printJson(body);
-        } else {
+        }
+        // The table shows none of these times, and parsing them for a large fleet would take longer than the request.
+        body.path("sites").forEach(site -> ((ObjectNode) site).remove(List.of("gaps", "doubts")));
+        FleetDayResponse day = Responses.read(body, FleetDayResponse.class);
+        if (!json) {
             print(day);
         }
         if (day.problem() != null) {

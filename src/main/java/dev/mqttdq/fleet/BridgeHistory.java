@@ -83,7 +83,8 @@ record BridgeHistory(
         return new BridgeHistory(name, formerName, 0, last, start, periods, doubts, next);
     }
 
-    BridgeHistory with(Claim reported, Times times) {
+    /** @param reportedName equals the name; keeping the report's string saves a copy for each bridge */
+    BridgeHistory with(String reportedName, Claim reported, Times times) {
         if (reported.pending()) {
             return this;
         }
@@ -95,7 +96,7 @@ record BridgeHistory(
         boolean olderThanItSeemed = last == null && claim.from() < absences.end();
         Timeline nextAbsences = olderThanItSeemed ? Timeline.EMPTY : absences;
         return new BridgeHistory(
-                name,
+                reportedName,
                 formerName,
                 vanished,
                 claim,

@@ -56,7 +56,7 @@ record SiteHistory(long siteTime, long reportedAt, long forgottenUntil, List<Bri
         for (Report.Bridge bridge : report.bridges()) {
             Claim claim = bridge.complete();
             if (claim != null) {
-                next.add(takeHistory(bridge, known, claiming, times).with(claim, times));
+                next.add(takeHistory(bridge, known, claiming, times).with(bridge.name(), claim, times));
             }
         }
         known.values().stream()

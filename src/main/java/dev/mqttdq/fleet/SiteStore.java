@@ -9,11 +9,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -45,7 +48,21 @@ final class SiteStore {
     private final String origin;
 
     /** The content of each document, so that unchanged ones are not written again. */
-    private final Map<Integer, Set<Site>> stored = new HashMap<>();
+    private final Map<Integer, Content> stored = new HashMap<>();
+
+    /** Refers to its sites weakly, because it would otherwise keep a second, outdated report of each in memory. */
+    private record Content(int size, Set<Site> sites) {
+
+        static Content of(Set<Site> sites) {
+            Set<Site> weak = Collections.newSetFromMap(new WeakHashMap<>());
+            weak.addAll(sites);
+            return new Content(sites.size(), weak);
+        }
+
+        boolean isSameAs(Set<Site> current) {
+            return size == current.size() && sites.containsAll(current);
+        }
+    }
 
     private record Document(int version, String origin, Set<Site> sites) {}
 
@@ -56,10 +73,13 @@ final class SiteStore {
     }
 
     List<Site> load() {
+        List<Site> all = new ArrayList<>();
         for (int part = 0; part < PARTS; part++) {
             try {
                 Optional<byte[]> bytes = catalog.read(key(part));
-                stored.put(part, bytes.isPresent() ? sitesIn(bytes.get()) : Set.of());
+                Set<Site> sites = bytes.isPresent() ? sitesIn(bytes.get()) : Set.of();
+                stored.put(part, Content.of(sites));
+                all.addAll(sites);
             } catch (IOException | JacksonException | StorageException e) {
                 log.warn(
                         "Fleet: cannot load {} ({}); its sites return with their next status message",
@@ -67,7 +87,7 @@ final class SiteStore {
                         e.toString());
             }
         }
-        return stored.values().stream().flatMap(Set::stream).toList();
+        return all;
     }
 
     private Set<Site> sitesIn(byte[] bytes) throws IOException {
@@ -96,9 +116,10 @@ final class SiteStore {
                         site -> Math.floorMod(site.name().hashCode(), PARTS), Collectors.toSet()));
         for (int part = 0; part < PARTS; part++) {
             Set<Site> content = parts.getOrDefault(part, Set.of());
-            if (!content.equals(stored.get(part))) {
+            Content before = stored.get(part);
+            if (before == null || !before.isSameAs(content)) {
                 catalog.write(key(part), encode(new Document(VERSION, origin, content)), Catalog.Durability.DURABLE);
-                stored.put(part, content);
+                stored.put(part, Content.of(content));
             }
         }
     }

@@ -96,6 +96,12 @@ class FleetIT {
                             "plant-7 +offline +\\d+\\S+ +\\S+ +53 +\\S+ +7 +7 .* up: All connector slots are disconnected");
             JsonNode reported = headquarters.json("/fleet").at("/sites/0");
             assertThat(reported.path("config_hash").asString()).matches("[0-9a-f]{8}");
+            assertThat(reported.path("bridges")).hasSize(1);
+            assertThat(headquarters
+                            .json("/fleet?bridges=false")
+                            .at("/sites/0/bridges")
+                            .toString())
+                    .isEqualTo("[]");
             assertThat(reported.path("free_bytes").asLong()).isPositive();
             assertThat(headquarters.management("/actuator/prometheus").body())
                     .contains(FleetMetrics.names().stream()

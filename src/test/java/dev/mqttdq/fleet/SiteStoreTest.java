@@ -59,6 +59,19 @@ class SiteStoreTest {
     }
 
     @Test
+    void writesOnlyTheDocumentsThatHaveChanged() throws IOException {
+        SiteStore store = store("cloud s/+");
+        store.load();
+        store.save(List.of(SITE, SHARED));
+        Files.delete(directory.resolve("fleet/sites-1.json.gz"));
+        Site offline = new Site(SHARED.name(), false, TIME, SHARED.report(), true);
+
+        store.save(List.of(SITE, offline));
+
+        assertThat(store("cloud s/+").load()).containsExactly(offline);
+    }
+
+    @Test
     void readsFormatOneAndSkipsADamagedDocument() throws IOException {
         Path fleet = Files.createDirectory(directory.resolve("fleet"));
         Files.writeString(fleet.resolve("sites-0.json.gz"), "damaged");

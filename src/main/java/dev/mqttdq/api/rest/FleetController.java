@@ -51,6 +51,7 @@ class FleetController {
             @RequestParam(required = false) @Nullable List<String> status,
             @RequestParam(defaultValue = "") String search,
             @RequestParam(defaultValue = "") String sort,
+            @RequestParam(defaultValue = "true") boolean bridges,
             @RequestParam(required = false) @Nullable Integer limit) {
         List<String> statuses =
                 Stream.of(Site.Status.values()).map(Site.Status::label).toList();
@@ -71,8 +72,10 @@ class FleetController {
         view.sites().forEach(site -> counts.merge(view.status(site).label(), 1L, Long::sum));
         Map<String, Long> skipped = new LinkedHashMap<>();
         view.skipped().forEach((reason, count) -> skipped.put(reason.label(), count));
-        List<FleetResponse.SiteRow> rows =
-                matching.stream().limit(maxRows).map(site -> row(site, view)).toList();
+        List<FleetResponse.SiteRow> rows = matching.stream()
+                .limit(maxRows)
+                .map(site -> row(site, view, bridges))
+                .toList();
         return PluginApi.json(new FleetResponse(
                 Instant.now().truncatedTo(ChronoUnit.SECONDS),
                 view.problem(),
@@ -200,9 +203,10 @@ class FleetController {
                 .orElse(null);
     }
 
-    private static FleetResponse.SiteRow row(Site site, FleetView view) {
+    private static FleetResponse.SiteRow row(Site site, FleetView view, boolean withBridges) {
         Report report = site.report();
         Instant contact = site.lastContact();
+        List<Report.Bridge> bridges = withBridges ? site.bridges() : List.of();
         return new FleetResponse.SiteRow(
                 site.name(),
                 view.status(site).label(),
@@ -218,7 +222,7 @@ class FleetController {
                 site.instance().linkBytes(),
                 site.instance().certificateExpiry(),
                 reason(site),
-                site.bridges().stream().map(bridge -> row(bridge, site, view)).toList());
+                bridges.stream().map(bridge -> row(bridge, site, view)).toList());
     }
 
     private static FleetResponse.BridgeRow row(Report.Bridge bridge, Site site, FleetView view) {

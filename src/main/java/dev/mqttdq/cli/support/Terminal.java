@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -59,10 +57,15 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, Functio
     public void printRows(List<List<String>> rows, int[] widths) {
         rows.forEach(row -> Arrays.setAll(
                 widths, column -> Math.max(widths[column], row.get(column).length())));
-        String format =
-                IntStream.of(widths).mapToObj(width -> "%-" + width + "s").collect(Collectors.joining("  "));
-        rows.forEach(
-                row -> out.println(printable(format.formatted(row.toArray())).stripTrailing()));
+        // A format string would be parsed again for each row, which takes seconds for a large fleet.
+        for (List<String> row : rows) {
+            StringBuilder line = new StringBuilder();
+            for (int column = 0; column < widths.length; column++) {
+                String cell = row.get(column);
+                line.append(cell).append(" ".repeat(widths[column] - cell.length() + 2));
+            }
+            out.println(printable(line.toString()).stripTrailing());
+        }
     }
 
     /** Names the instances whose part of a cluster-wide result is missing. */
