@@ -13,6 +13,7 @@ import dev.mqttdq.mqtt.transport.Certificates;
 import dev.mqttdq.queues.MessageQueues;
 import dev.mqttdq.queues.QueueView;
 import dev.mqttdq.response.queue.QueueStats;
+import dev.mqttdq.startup.Phases;
 import dev.mqttdq.store.engine.BridgeLogs;
 import dev.mqttdq.store.engine.Engine;
 import java.time.Instant;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.annotation.Order;
 import org.springframework.stereotype.Component;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -56,6 +60,7 @@ final class OwnReport implements InstanceReport, SmartInitializingSingleton {
     private final LongSupplier orphanedMessages;
     private final Supplier<List<RuntimeWarnings>> findWarnings;
     private volatile List<RuntimeWarnings> warnings = List.of();
+    private volatile @Nullable Map<String, Object> queueFieldsAtShutdown;
 
     @Autowired
     OwnReport(
@@ -152,6 +157,27 @@ final class OwnReport implements InstanceReport, SmartInitializingSingleton {
         fields.put("config_hash", hash(active));
         freeBytes(active).ifPresent(bytes -> fields.put("free_bytes", bytes));
         certificateExpiry.get().map(Instant::toString).ifPresent(expiry -> fields.put("certificate_expiry", expiry));
+        Map<String, Object> remembered = queueFieldsAtShutdown;
+        fields.putAll(remembered == null ? queueFields() : remembered);
+        fields.put(
+                "link_bytes",
+                traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
+        long orphaned = orphanedMessages.getAsLong();
+        if (orphaned > 0) {
+            fields.put("orphaned", orphaned);
+        }
+        return fields;
+    }
+
+    /** The queues show no messages any more by the time that the last report of a planned stop is sent. */
+    @EventListener(ContextClosedEvent.class)
+    @Order(Phases.Shutdown.DRAIN)
+    void rememberQueues() {
+        queueFieldsAtShutdown = queueFields();
+    }
+
+    private Map<String, Object> queueFields() {
+        Map<String, Object> fields = new LinkedHashMap<>();
         List<QueueView> all = queues.queues();
         List<QueueView> deadLetterQueues = deadLetterQueuesIn(all);
         List<QueueView> backlogs = all.stream()
@@ -172,13 +198,6 @@ final class OwnReport implements InstanceReport, SmartInitializingSingleton {
                     fields.put("queue_oldest_age_ms", oldest.stats().oldestAgeMs());
                     fields.put("queue_oldest", oldest.definition().name());
                 });
-        fields.put(
-                "link_bytes",
-                traffic.thisMonth().values().stream().mapToLong(Long::longValue).sum());
-        long orphaned = orphanedMessages.getAsLong();
-        if (orphaned > 0) {
-            fields.put("orphaned", orphaned);
-        }
         return fields;
     }
 
