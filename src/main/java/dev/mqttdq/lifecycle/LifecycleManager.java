@@ -323,7 +323,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
         boolean tidied = upToDate && tidy();
         boolean saved = placement.saveSessions();
         boolean sessionsEnded = true;
-        sessions.servers().remember(followed.brokers());
+        sessionCleanup.remember(followed.brokers());
         if (upToDate && configurations.isComplete() && isAgreed()) {
             sessionsEnded = endUnusedSessions(knownSessions);
         } else {
@@ -358,7 +358,7 @@ public abstract class LifecycleManager<M extends ManagedUnit<?, ?>>
     /** Ends the broker sessions that no unit uses. Returns false while one of them is still being drained. */
     private boolean endUnusedSessions(Set<String> known) {
         List<String> needed = new ArrayList<>(clientIds());
-        List<BrokerSettings> brokers = sessions.servers().knownBrokers();
+        List<BrokerSettings> brokers = sessionCleanup.knownBrokers();
         List<BrokerSettings> withUnused = brokers.stream()
                 .filter(broker -> !sessions.others(needed, broker.server()).isEmpty())
                 .toList();

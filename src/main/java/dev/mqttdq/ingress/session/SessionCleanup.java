@@ -63,6 +63,16 @@ public final class SessionCleanup {
         }
     }
 
+    /** Keeps the settings of these brokers, so that their sessions can still be ended after their removal. */
+    public void remember(Collection<BrokerSettings> present) {
+        sessions.servers().remember(present);
+    }
+
+    /** One for each remembered server. */
+    public List<BrokerSettings> knownBrokers() {
+        return sessions.servers().knownBrokers();
+    }
+
     private void cancel(String clientId) {
         SupervisedConnection end = attempts.remove(clientId);
         if (end != null) {
