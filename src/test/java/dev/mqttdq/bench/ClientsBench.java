@@ -7,8 +7,10 @@ import dev.mqttdq.testkit.KeyPairFiles;
 import dev.mqttdq.testkit.Mosquitto;
 import dev.mqttdq.testkit.Programs;
 import dev.mqttdq.testkit.ServiceProcess;
+import dev.mqttdq.testkit.Signals;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,14 +18,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Measures live traffic, storing and draining beside mosquitto's own bridge, with payloads of several sizes on 100
- * topics. The bridges take turns, and each ratio is computed within a turn. Prints tables in Markdown.
+ * Measures live traffic, storing and draining beside mosquitto's own bridge and a {@link BareRelay}, with payloads of
+ * several sizes on 100 topics. The bridges take turns, and each ratio is computed within a turn.
+ * Prints tables in Markdown.
  *
  * <p>Arguments: the number of measured turns (3), then any launches (IMAGE) and the names of loads (all). The load
  * {@code slow} measures the cost and the delay of 50 messages a second.
@@ -111,6 +115,9 @@ final class ClientsBench {
         subjects.forEach(Subject::close);
         subjects.clear();
         subjects.add(new MosquittoBridge(setup));
+        if (!setup.tls) {
+            subjects.add(new Relay(setup));
+        }
         for (Launch launch : launches) {
             subjects.add(new Service(launch, setup));
         }
@@ -125,9 +132,12 @@ final class ClientsBench {
                 startSubjects(load.remote());
             }
             Payloads.write(directory.resolve("payloads"), load.bytes);
-            subjects.forEach(subject -> subject.turns.clear());
+            List<Subject> able = subjects.stream()
+                    .filter(subject -> load.qos == 1 || !(subject instanceof Relay))
+                    .toList();
+            able.forEach(subject -> subject.turns.clear());
             for (int turn = -WARM_UP_TURNS; turn < turns; turn++) {
-                for (Subject subject : subjects) {
+                for (Subject subject : able) {
                     Rates rates = subject.measure(load);
                     System.err.printf("%d %s %s: %s%n", turn, load.name, subject.title, rates);
                     if (turn >= 0) {
@@ -135,7 +145,7 @@ final class ClientsBench {
                     }
                 }
             }
-            subjects.forEach(subject -> System.out.printf(
+            able.forEach(subject -> System.out.printf(
                     "| %s | %s | %s | %s | %s |%n",
                     load.name,
                     subject.title,
@@ -170,7 +180,7 @@ final class ClientsBench {
         System.out.printf("%n| At %d messages/s | Processor time, µs/message |", SLOW_PER_SECOND);
         System.out.println(" Median delay, ms | 99th percentile, ms |\n|---|---:|---:|---:|");
         for (Subject subject : subjects) {
-            if (subject instanceof Service) {
+            if (!(subject instanceof MosquittoBridge)) {
                 subject.live(SLOW_WARM_UP, WARM_UP_PER_SECOND);
                 subject.live(SLOW, SLOW_PER_SECOND);
             }
@@ -217,6 +227,13 @@ final class ClientsBench {
         abstract void awaitStored();
 
         abstract void setFrozen(boolean frozen);
+
+        void awaitPublished(LongSupplier stored) {
+            await().atMost(Processes.PATIENCE)
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(25))
+                    .until(() -> stored.getAsLong() >= published);
+        }
 
         String remoteAddress() {
             return "127.0.0.1:" + (setup.tls ? remote.tlsPort() : remote.port());
@@ -316,6 +333,63 @@ final class ClientsBench {
         }
     }
 
+    private final class Relay extends Subject {
+        private final Mosquitto local = BridgeBench.broker();
+        private final Process process;
+        private final ByteBuffer stored;
+
+        Relay(Remote setup) throws IOException {
+            super("Bare relay, with fsync", setup);
+            Path data = Files.createTempDirectory(directory, "relay");
+            stored = BareRelay.storedCount(data);
+            process = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
+                            "-XX:+UseSerialGC",
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            BareRelay.class.getName(),
+                            Integer.toString(local.port()),
+                            Integer.toString(remote.port()),
+                            data.toString())
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .start();
+            if (!"ready".equals(process.inputReader(StandardCharsets.UTF_8).readLine())) {
+                throw new IOException("the relay has failed");
+            }
+        }
+
+        @Override
+        Mosquitto local() {
+            return local;
+        }
+
+        @Override
+        long pid() {
+            return process.pid();
+        }
+
+        @Override
+        void awaitStored() {
+            awaitPublished(() -> stored.getLong(0));
+        }
+
+        @Override
+        void setFrozen(boolean frozen) {
+            if (frozen) {
+                Signals.freeze(process);
+            } else {
+                Signals.thaw(process);
+            }
+        }
+
+        @Override
+        void close() {
+            Signals.kill(process);
+            super.close();
+        }
+    }
+
     private final class Service extends Subject {
         private final Mosquitto local = BridgeBench.broker();
         private final ServiceProcess service;
@@ -345,10 +419,7 @@ final class ClientsBench {
 
         @Override
         void awaitStored() {
-            await().atMost(Processes.PATIENCE)
-                    .pollDelay(Duration.ZERO)
-                    .pollInterval(Duration.ofMillis(25))
-                    .until(() -> service.status().bridge("bench").enqueue() >= published);
+            awaitPublished(() -> service.status().bridge("bench").enqueue());
         }
 
         @Override

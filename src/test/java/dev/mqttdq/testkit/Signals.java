@@ -6,22 +6,22 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Signals to a process that the test started. */
-final class Signals {
+public final class Signals {
 
     private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(1);
 
     private Signals() {}
 
-    static void freeze(Process process) {
+    public static void freeze(Process process) {
         send("STOP", process);
     }
 
-    static void thaw(Process process) {
+    public static void thaw(Process process) {
         send("CONT", process);
     }
 
     /** Sends SIGKILL, and waits for the process to exit. */
-    static void kill(Process process) {
+    public static void kill(Process process) {
         process.destroyForcibly();
         await(process);
     }
