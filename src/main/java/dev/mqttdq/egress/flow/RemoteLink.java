@@ -79,10 +79,26 @@ final class RemoteLink {
         static final Allowance UNLIMITED = new Allowance(Long.MAX_VALUE, Long.MAX_VALUE, 0, false);
     }
 
+    /**
+     * A message that exceeded the window. It is acknowledged all at once, so a small message that was sent near its end
+     * would measure a multiple of the link's rate, and a backlog would then flood the link.
+     */
+    private record LargeTransfer(long bytes, long sentAt, long acknowledgedAt) {
+
+        static final LargeTransfer NONE = new LargeTransfer(0, 0, 0);
+
+        /** The bytes that had crossed the link by this time; 0 unless the transfer was in flight then. */
+        long bytesBefore(long time) {
+            boolean wasInFlight = time - sentAt > 0 && acknowledgedAt - time > 0;
+            return wasInFlight ? (long) ((double) bytes * (time - sentAt) / (acknowledgedAt - sentAt)) : 0;
+        }
+    }
+
     private final long maxBytesPerSecond;
     final RetainedQuota retained;
     private final List<Member> members = new ArrayList<>();
     private final WindowController controller = new WindowController();
+    private LargeTransfer lastLarge = LargeTransfer.NONE;
     private long delivered;
     private long repaidAt;
     private volatile boolean managed;
@@ -145,7 +161,11 @@ final class RemoteLink {
     /** Records a batch of acknowledgements; the other arguments describe its last message. */
     synchronized void acknowledged(long bytes, long deliveredAtSend, long sentAt, long rtt, long now) {
         delivered += bytes;
-        controller.acknowledged(delivered - deliveredAtSend, sentAt, rtt, now);
+        long sinceSend = delivered - deliveredAtSend - lastLarge.bytesBefore(sentAt);
+        if (bytes > controller.windowBytes()) {
+            lastLarge = new LargeTransfer(bytes, sentAt, now);
+        }
+        controller.acknowledged(Math.max(bytes, sinceSend), sentAt, rtt, now);
     }
 
     /** @param sentBytes since the last update */

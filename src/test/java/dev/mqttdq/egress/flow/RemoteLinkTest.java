@@ -2,6 +2,7 @@ package dev.mqttdq.egress.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import dev.mqttdq.message.Qos;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -61,6 +62,21 @@ class RemoteLinkTest {
         link.run(newKbit > kbit ? 10 : 30);
         assertThat(link.run(20)).isGreaterThan(0.9);
         link.assertShortQueue();
+    }
+
+    /** The link carries 16 KB/s, so two round trips of 700 ms need a window of about 25 KB. */
+    @Test
+    void aSmallMessageThatOverlapsTheEndOfALargeOneDoesNotInflateTheWindow() {
+        RemoteLink link = new RemoteLink(0, 0);
+        RemoteLink.Member member = new RemoteLink.Member(0, true);
+        link.add(member);
+        link.acknowledged(100, 0, 0, 700 * MILLI, 700 * MILLI);
+
+        link.acknowledged(200_000, 100, SECOND, 13 * SECOND, 14 * SECOND);
+        link.acknowledged(100, 100, 13_500 * MILLI, 700 * MILLI, 14_200 * MILLI);
+
+        assertThat(link.update(member, 100, 0, true, 14_200 * MILLI).windowBytes())
+                .isBetween(7_000L, 40_000L);
     }
 
     @ParameterizedTest
