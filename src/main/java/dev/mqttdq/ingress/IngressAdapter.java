@@ -45,6 +45,9 @@ public final class IngressAdapter extends SourceAdapter {
      */
     private static final int EXTRA_IDLE_POLLS = 2;
 
+    /** A former session is a backlog of the source for this long. If it is still there then, it is a doubt. */
+    private static final int USUAL_DRAIN_SECONDS = 120;
+
     private final SessionContext context;
 
     private final Receiver receiver;
@@ -55,6 +58,7 @@ public final class IngressAdapter extends SourceAdapter {
     private final SessionHandover sessions;
     private final MoveWatch moveWatch;
     private final SourceLag lag;
+    private long undrainedSeconds;
 
     private volatile Duration deadline = Duration.ZERO;
 
@@ -270,16 +274,17 @@ public final class IngressAdapter extends SourceAdapter {
         if (now.connected() && !now.subscribed() && now.problem() != null) {
             doubts.add(Doubt.FILTER_REFUSED);
         }
-        if (session().hasUndrainedSessions()) {
+        boolean undrained = now.subscribed() && session().hasUndrainedSessions();
+        undrainedSeconds = undrained ? undrainedSeconds + 1 : 0;
+        if (undrainedSeconds > USUAL_DRAIN_SECONDS) {
             doubts.add(Doubt.SESSION_UNDRAINED);
         }
         if (!now.connected() && subscription.source().sessionExpiry().isZero()) {
             doubts.add(Doubt.SESSION_LOST);
         }
-        if (!now.subscribed()
-                || !sessions.isDone()
-                || receiver.isHolding()
-                || context.budget().isShut()) {
+        boolean drains = !sessions.isDone() || (undrained && undrainedSeconds <= USUAL_DRAIN_SECONDS);
+        boolean reads = !receiver.isHolding() && !context.budget().isShut();
+        if (!now.subscribed() || drains || !reads) {
             lag.interrupted();
             return new SourceProgress(now.subscribed(), null, doubts);
         }

@@ -144,6 +144,19 @@ class FormerSessionScenariosTest {
         assertThatAllArrivedAndTheSessionHasEnded(all, standby);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyASessionThatStaysUndrainedIsADoubt(boolean reachable) {
+        start(false, 100, "");
+        queueAtStandby(20);
+        standby.setState(reachable ? UP : REFUSING);
+        boat.setLink(UP);
+        boat.run(400);
+
+        assertThat(boat.site.bridge("down").completeness().doubts().containsKey("session_undrained"))
+                .isEqualTo(!reachable);
+    }
+
     @Test
     void aStandbyThatNeverReturnsIsGivenUpAfterTheSessionExpiry() {
         start(false, 100, "remotes.cloud.session_expiry_s = 3600");
