@@ -27,8 +27,11 @@ final class DayCheck {
     /** Longer lists in a text end with the number of the remaining entries. */
     private static final int MAX_LISTED = 3;
 
-    /** A claim that ends this long before its report is held back by a backlog, not by messages in flight. */
+    /** An older message belongs to a backlog, and is not merely in flight. */
     private static final long BACKLOG_SECONDS = 60;
+
+    /** The claim of a bridge that keeps up lags less, even with a silent remote source. */
+    private static final long CATCH_UP_SECONDS = 180;
 
     private final Site site;
     private final Site.Status status;
@@ -80,7 +83,7 @@ final class DayCheck {
         return new SiteDay(
                 site.name(),
                 verdict,
-                extent(joined),
+                extent(joinedByMinute(joined)),
                 reasons.isEmpty() ? null : explanation(),
                 joined.stream()
                         .map(gap -> new Gap(Instant.ofEpochSecond(gap.from()), Instant.ofEpochSecond(gap.until())))
@@ -148,8 +151,11 @@ final class DayCheck {
         if (last == null) {
             return "the bridge has not subscribed yet";
         }
-        if (reported != null && reported.waiting() > 0 && last.until() < history.reportedAt() - BACKLOG_SECONDS) {
+        if (reported != null && reported.oldestAgeMs() > BACKLOG_SECONDS * 1_000) {
             return reported.waiting() == 1 ? "1 message is queued" : reported.waiting() + " messages are queued";
+        }
+        if (last.until() < history.reportedAt() - CATCH_UP_SECONDS) {
+            return "catching up with its source";
         }
         return day.hasEnded() ? "no report covers the end of the day yet" : "the day has not ended";
     }
@@ -226,6 +232,20 @@ final class DayCheck {
                 .map(gap -> day.minute(gap.from()) + "-" + day.endMinute(gap.until()))
                 .toList();
         return "except " + shortList(ranges, ", ");
+    }
+
+    /** Joins the gaps whose texts would overlap, because those are rounded outwards to minutes. */
+    private static List<Span> joinedByMinute(List<Span> gaps) {
+        List<Span> joined = new ArrayList<>();
+        for (Span gap : gaps) {
+            int last = joined.size() - 1;
+            if (last >= 0 && gap.from() / 60 <= (joined.get(last).until() + 59) / 60) {
+                joined.set(last, new Span(joined.get(last).from(), gap.until()));
+            } else {
+                joined.add(gap);
+            }
+        }
+        return joined;
     }
 
     /** Names the bridges of each reason, unless it concerns all that were checked. */

@@ -35,13 +35,26 @@ class DayCheckTest {
     private String fields = "";
 
     @Test
+    void gapsThatTouchInWholeMinutesAreOneRange() {
+        report("08 09:00", claim("up", OLD, "08 09:00"));
+        report("08 09:06", claim("up", "08 09:05:10", "08 09:05:40", "dead"));
+        report("09 08:00", claim("up", "08 09:20", "09 08:00", "dead"));
+
+        assertThat(result("08")).startsWith("except 09:00-09:20 |");
+    }
+
+    @Test
     void aDayStaysOpenUntilAReportCoversItsEnd() {
         report("08 22:00", claim("up", OLD, "08 22:00"));
         receive("s/a", "{'state':'offline'}", false);
         now = at("09 05:00");
         assertThat(result("08")).isEqualTo("until 21:59 | offline since 22:00");
 
-        report("09 06:00", claim("up", OLD, "08 23:59").replace("'status'", "'waiting':7,'status'"));
+        String lagging = claim("up", OLD, "08 23:59");
+        report("09 05:59", lagging.replace("'status'", "'waiting':1,'oldest_age_ms':20,'status'"));
+        assertThat(result("08")).isEqualTo("until 23:58 | catching up with its source");
+
+        report("09 06:00", lagging.replace("'status'", "'waiting':7,'oldest_age_ms':61000,'status'"));
         assertThat(result("08")).isEqualTo("until 23:58 | 7 messages are queued");
 
         report("09 06:01", claim("up", OLD, "09 00:00"));
