@@ -55,6 +55,9 @@ final class BridgeProgress {
         if (now.losses().deadLetters() > before.losses().deadLetters()) {
             return "The bridge dead-lettered a message: " + now.losses().lastDeadLetter();
         }
+        if (now.paused()) {
+            return "The bridge is paused. Resume it, and test again";
+        }
         if (now.statusReason() != null) {
             return "The bridge reports: " + now.statusReason();
         }

@@ -11,6 +11,7 @@ import dev.mqttdq.bridge.status.BridgeSnapshot;
 import dev.mqttdq.bridge.status.BridgeStatus;
 import dev.mqttdq.response.Verification;
 import dev.mqttdq.response.Verification.Outcome;
+import dev.mqttdq.status.Pause;
 import dev.mqttdq.testkit.CertificateAuthority;
 import dev.mqttdq.testkit.Exchange;
 import dev.mqttdq.testkit.Mosquitto;
@@ -167,6 +168,18 @@ class VerifierIT {
             assertThat(result.outcome()).isEqualTo(outcome);
             assertThat(result.missing()).isEqualTo(result.sent());
         });
+    }
+
+    @Test
+    void namesAPause() {
+        BridgeOperations bridges = service.getBean(BridgeOperations.class);
+        bridges.pause("v5", Pause.UNATTRIBUTED);
+        try {
+            await().untilAsserted(
+                            () -> assertThat(verify("v5/ok", 1, 3).reason()).contains("is paused"));
+        } finally {
+            bridges.resume("v5");
+        }
     }
 
     @Test
