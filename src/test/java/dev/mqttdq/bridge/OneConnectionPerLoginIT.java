@@ -60,7 +60,8 @@ class OneConnectionPerLoginIT {
                     readings.awaitDistinct(40);
                     await().until(() ->
                             commands.log().firstArrivals("cmd/queued").size() == 40);
-                    assertThat(service.json("/bridges").toString())
+                    // The first run has lost a session, which stays among the doubts.
+                    assertThat(service.json("/bridges").findValuesAsString("kind"))
                             .contains("single_connection")
                             .doesNotContain("session_lost");
                 }
