@@ -95,11 +95,13 @@ final class StatusCommand extends ServiceCommand implements Callable<Integer> {
             terminal.table(
                     List.of("ORPHANED-QUEUE", "MESSAGES", "NOTE"),
                     orphans.valueStream()
-                            .map(orphan -> List.of(
-                                    orphan.path("bridge").asString(),
-                                    orphan.path("messages").asString("-"),
-                                    orphan.path("problem")
-                                            .asString("To deliver them, name it in the renamed_from of a bridge"))));
+                            .map(
+                                    orphan -> List.of(
+                                            orphan.path("bridge").asString(),
+                                            orphan.path("messages").asString("-"),
+                                            orphan.path("problem")
+                                                    .asString(
+                                                            "If they are this site's own, deliver them with the renamed_from of a bridge"))));
         }
     }
 

@@ -338,7 +338,7 @@ final class LossForecast implements ConfigurationListener {
         BrokerSettings after = next.remote();
         boolean otherServer = !before.server().equals(after.server());
         // The text does not name the account, because a user name can be a secret.
-        String destination = otherServer ? "the server " + after.displayName() : "another account";
+        String destination = otherServer ? "the new server of " + after.displayName() : "another account";
         return onBacklog(present, "redirects")
                 .addIf(otherServer, "server", DropEstimate::messages)
                 .addIf(!before.username().equals(after.username()), "username", DropEstimate::messages)
