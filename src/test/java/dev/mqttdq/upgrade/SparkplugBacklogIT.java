@@ -46,6 +46,8 @@ class SparkplugBacklogIT {
                 link.cut();
                 edge.publishEach(100, 1, TOPICS);
                 old.status().await("up", stats -> stats.enqueue() == 800);
+                // After a kill, the broker would redeliver the messages whose acknowledgements it had not read.
+                old.terminate();
             }
 
             try (ServiceProcess upgraded = site.packaged().start().awaitReady()) {
