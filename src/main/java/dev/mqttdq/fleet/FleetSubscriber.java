@@ -5,6 +5,7 @@ import dev.mqttdq.config.settings.BrokerSettings;
 import dev.mqttdq.config.settings.NotifySettings;
 import dev.mqttdq.config.value.MemoryBudget;
 import dev.mqttdq.loop.BackOff;
+import dev.mqttdq.loop.RepeatedWarning;
 import dev.mqttdq.loop.SerialLoop;
 import dev.mqttdq.message.MessageProperties;
 import dev.mqttdq.message.Printable;
@@ -68,6 +69,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
     private final HistoryStore historyStore;
     private final ReceiveBudget budget = new ReceiveBudget(() -> MAX_PENDING_BYTES);
     private final SupervisedConnection supervisor;
+    private final RepeatedWarning sitesUnsaved;
+    private final RepeatedWarning historiesUnsaved;
 
     private @Nullable SubscribingConnection connection;
     private long savedChanges;
@@ -80,6 +83,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         this.engine = engine;
         filter = configuration.fleet().topic().value();
         loop = new SerialLoop("fleet", nanoTime);
+        sitesUnsaved = new RepeatedWarning(nanoTime);
+        historiesUnsaved = new RepeatedWarning(nanoTime);
         runtime = new ClientRuntime(loop, network, InstantSource.system());
         table = new SiteTable(configuration.fleet(), MemoryBudget.OF_PROCESS, runtime.messageClock(), nanoTime);
         String origin = broker.name() + " " + filter;
@@ -258,7 +263,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
             store.save(table.sites());
             savedChanges = table.changes();
         } catch (StorageException e) {
-            log.warn(
+            sitesUnsaved.warn(
+                    log,
                     "Fleet: cannot save the sites ({}); a restart may lose the last reports of offline sites",
                     e.getMessage());
         }
@@ -268,7 +274,8 @@ final class FleetSubscriber implements ConnectionListener<SubscribingConnection>
         try {
             save.accept(table.histories());
         } catch (StorageException e) {
-            log.warn(
+            historiesUnsaved.warn(
+                    log,
                     "Fleet: cannot save the sites' history ({}); after a restart, complete days may be unknown",
                     e.getMessage());
         }
