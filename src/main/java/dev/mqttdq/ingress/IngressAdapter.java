@@ -45,9 +45,6 @@ public final class IngressAdapter extends SourceAdapter {
      */
     private static final int EXTRA_IDLE_POLLS = 2;
 
-    /** A former session is a backlog of the source for this long. If it is still there then, it is a doubt. */
-    private static final int USUAL_DRAIN_SECONDS = 120;
-
     private final SessionContext context;
 
     private final Receiver receiver;
@@ -276,13 +273,14 @@ public final class IngressAdapter extends SourceAdapter {
         }
         boolean undrained = now.subscribed() && session().hasUndrainedSessions();
         undrainedSeconds = undrained ? undrainedSeconds + 1 : 0;
-        if (undrainedSeconds > USUAL_DRAIN_SECONDS) {
+        boolean isOverdue = undrainedSeconds > SourceSession.USUAL_DRAIN.toSeconds();
+        if (isOverdue) {
             doubts.add(Doubt.SESSION_UNDRAINED);
         }
         if (!now.connected() && subscription.source().sessionExpiry().isZero()) {
             doubts.add(Doubt.SESSION_LOST);
         }
-        boolean drains = !sessions.isDone() || (undrained && undrainedSeconds <= USUAL_DRAIN_SECONDS);
+        boolean drains = !sessions.isDone() || (undrained && !isOverdue);
         boolean reads = !receiver.isHolding() && !context.budget().isShut();
         if (!now.subscribed() || drains || !reads) {
             lag.interrupted();

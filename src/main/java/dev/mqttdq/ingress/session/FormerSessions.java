@@ -41,9 +41,6 @@ final class FormerSessions {
     /** The limit for a hold, because the broker's queue for the current session could overflow meanwhile. */
     private static final Duration MAX_HOLD = Duration.ofMinutes(5);
 
-    /** A drain without a failure is reported once it has lasted this long. */
-    private static final Duration USUAL_DRAIN = Duration.ofMinutes(2);
-
     /** The receiving side of a former session. */
     record Receiving(SessionContext context, Intake intake) {}
 
@@ -341,7 +338,7 @@ final class FormerSessions {
     private void report() {
         long nowMillis = context.runtime().messageClock().millis();
         for (FormerSessionDrain drain : drains.values()) {
-            boolean isSlow = nowMillis - drain.session().sinceMillis() > USUAL_DRAIN.toMillis();
+            boolean isSlow = nowMillis - drain.session().sinceMillis() > SourceSession.USUAL_DRAIN.toMillis();
             if (context.deadline().get().isZero() && (drain.problem() != null || isSlow)) {
                 String cause = Objects.requireNonNullElse(drain.problem(), "it is still being drained");
                 checks.sessionUndrained(drain.server(), drain.session().clientId(), cause);

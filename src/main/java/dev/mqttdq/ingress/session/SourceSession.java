@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
 public final class SourceSession
         implements ConnectionListener<SubscribingConnection>, ConnectionScope.Listener, Intake.Session {
 
+    /** A session at a former server counts as a backlog for this long. After that, it is a warning and a doubt. */
+    public static final Duration USUAL_DRAIN = Duration.ofMinutes(2);
+
     private static final Logger log = LoggerFactory.getLogger(SourceSession.class);
 
     /** This many messages within the last two checks suggest that the broker has more. */
