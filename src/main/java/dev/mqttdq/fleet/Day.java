@@ -1,6 +1,7 @@
 package dev.mqttdq.fleet;
 
 import dev.mqttdq.fleet.Timeline.Span;
+import dev.mqttdq.status.Completeness;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -10,8 +11,6 @@ import java.time.temporal.ChronoUnit;
 
 /** A calendar day in a time zone. It has 23 or 25 hours when daylight saving time begins or ends. */
 public final class Day {
-
-    static final int MAX_AGE_DAYS = 35;
 
     private final LocalDate date;
     private final ZoneId zone;
@@ -35,10 +34,10 @@ public final class Day {
         ZoneId zoneId = parseZone(zone);
         LocalDate today = LocalDate.ofInstant(now, zoneId);
         LocalDate parsed = parseDate(date, today);
-        LocalDate oldest = today.minusDays(MAX_AGE_DAYS);
+        LocalDate oldest = today.minusDays(Completeness.MAX_AGE_DAYS);
         if (parsed.isBefore(oldest) || parsed.isAfter(today)) {
             throw new IllegalArgumentException("date must be between " + oldest + " and " + today
-                    + ", because claims are kept for " + MAX_AGE_DAYS + " days");
+                    + ", because claims are kept for " + Completeness.MAX_AGE_DAYS + " days");
         }
         return new Day(parsed, zoneId, parsed.isBefore(today));
     }

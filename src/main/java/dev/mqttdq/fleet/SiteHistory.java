@@ -1,6 +1,7 @@
 package dev.mqttdq.fleet;
 
 import dev.mqttdq.fleet.BridgeHistory.Times;
+import dev.mqttdq.status.Completeness;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,7 +32,8 @@ record SiteHistory(long siteTime, long reportedAt, long forgottenUntil, List<Bri
     static final int MAX_VANISHED = 32;
 
     /** Reaches the start of the oldest day that can be checked, also across a change of daylight saving time. */
-    private static final long RETENTION = Duration.ofDays(Day.MAX_AGE_DAYS + 2).toSeconds();
+    private static final long RETENTION =
+            Duration.ofDays(Completeness.MAX_AGE_DAYS + 2).toSeconds();
 
     SiteHistory {
         bridges = List.copyOf(bridges);

@@ -14,6 +14,9 @@ import java.util.Map;
  */
 public record Completeness(Instant from, Instant until, Reason reason, Map<Doubt, Instant> doubts) {
 
+    /** For how many past days headquarters can check the claims. */
+    public static final int MAX_AGE_DAYS = 35;
+
     /** Why a period begins. The labels are short, because each status message repeats them. */
     public enum Reason {
         NEW("new data directory or bridge"),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mqttdq.response.FleetDayResponse.SiteDay;
 import dev.mqttdq.response.FleetDayResponse.Verdict;
+import dev.mqttdq.status.Completeness;
 import dev.mqttdq.status.Completeness.Doubt;
 import dev.mqttdq.status.Completeness.Reason;
 import java.time.Instant;
@@ -95,7 +96,9 @@ class SiteHistoryTest {
     }
 
     private static List<Long> days() {
-        return LongStream.range(END / DAY - Day.MAX_AGE_DAYS, END / DAY).boxed().toList();
+        return LongStream.range(END / DAY - Completeness.MAX_AGE_DAYS, END / DAY)
+                .boxed()
+                .toList();
     }
 
     private SiteDay check(long epochDay) {

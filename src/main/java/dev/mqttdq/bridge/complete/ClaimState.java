@@ -24,7 +24,8 @@ final class ClaimState {
     private static final long ROUNDING_MILLIS = 1_000;
 
     /** Headquarters remembers no older doubt, so it would only lengthen each status message. */
-    private static final long DOUBT_MILLIS = Duration.ofDays(35).toMillis();
+    private static final long DOUBT_MILLIS =
+            Duration.ofDays(Completeness.MAX_AGE_DAYS).toMillis();
 
     private final InstantSource clock;
     private final Map<Doubt, Long> doubts = new EnumMap<>(Doubt.class);
