@@ -1,5 +1,6 @@
 package dev.mqttdq.bench;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mqttdq.testkit.KafkaCluster;
@@ -59,6 +60,7 @@ final class EngineBench {
                 case "takeover" -> takeover(local, remote);
                 case "queues" -> queues(local);
                 case "spread" -> spread(local, remote);
+                case "migrate" -> migrate(local);
                 default -> throw new IllegalArgumentException("unknown part: " + part);
             }
         } finally {
@@ -171,6 +173,47 @@ final class EngineBench {
                                             .count()
                                     == QUEUES);
             System.out.printf("| %,d | %s | %.0f |%n", QUEUES, phase, (System.nanoTime() - begun) / 1e9);
+            service.terminate();
+        }
+    }
+
+    private void migrate(Mosquitto local) throws Exception {
+        String config = BridgeBench.CONFIG.formatted(local.address(), "127.0.0.1:" + Ports.free(), "v5");
+        Path file = Files.writeString(directory.resolve("migrate.conf"), config);
+        System.out.println("\n| Messages on disk | Seconds of `mqtt-dq migrate` |\n|---:|---:|");
+        for (int messages : List.of(100, BACKLOG)) {
+            String deployment = "migrate-" + messages;
+            Path data = directory.resolve(deployment);
+            fill(ServiceProcess.builder(deployment, data).config(config), local, messages);
+            List<String> line = new ArrayList<>(Launch.LAUNCHER.command());
+            line.addAll(List.of(
+                    "migrate",
+                    file.toString(),
+                    "--mqtt-dq.data-dir=" + data,
+                    "--mqtt-dq.engine.type=kafka",
+                    "--mqtt-dq.engine.name=" + deployment,
+                    "--mqtt-dq.engine.kafka.bootstrap_servers=" + kafka.servers(),
+                    "--mqtt-dq.engine.kafka.replication_factor=1"));
+            Path output = directory.resolve(deployment + ".txt");
+            long begun = System.nanoTime();
+            new ProcessBuilder(line)
+                    .redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start()
+                    .waitFor();
+            double seconds = (System.nanoTime() - begun) / 1e9;
+            assertThat(output).content().contains("Copied " + messages + " messages", "Migration complete");
+            System.out.printf("| %,d | %.1f |%n", messages, seconds);
+        }
+    }
+
+    private static void fill(ServiceProcess.Builder builder, Mosquitto local, int messages) throws Exception {
+        try (ServiceProcess service = builder.start().awaitReady();
+                LoadClient publisher = new LoadClient(local.port(), "publisher")) {
+            await().until(() -> service.bridge("bench").path("local_connected").asBoolean());
+            publisher.publish(messages, 1, PAYLOAD_BYTES);
+            await().pollInterval(Duration.ofSeconds(1))
+                    .until(() -> service.status().bridge("bench").enqueue() == messages);
             service.terminate();
         }
     }
