@@ -12,6 +12,9 @@ import dev.mqttdq.store.Settlement;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -186,6 +189,20 @@ class MessagesApiTest {
                 .startsWith(
                         "POST /bridges/audited/messages/import?first_line=1",
                         "GET /bridges/audited/messages/export?contains=******");
+    }
+
+    @Test
+    void anImportKeepsTheArrivalTime() throws Exception {
+        Instant arrived = Instant.now().minus(Duration.ofHours(3)).truncatedTo(ChronoUnit.SECONDS);
+        String line = """
+                {"topic":"carried","time":"%s","qos":1,"payload":"late","encoding":"text"}
+                """.formatted(arrived);
+
+        assertThat(new Http(port).send("POST", MESSAGES + "/import", line).body())
+                .contains("\"imported\":1");
+
+        assertThat(new Http(port).get(MESSAGES + "/export?topic=carried").body())
+                .contains("\"time\":\"" + arrived);
     }
 
     private String snapshot(String query) throws Exception {

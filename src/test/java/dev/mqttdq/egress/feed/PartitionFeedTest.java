@@ -336,6 +336,19 @@ class PartitionFeedTest {
     }
 
     @Test
+    void aLaterMessageThatIsAcceptedDoesNotEndTheWaitOfItsTopic() {
+        append("a", "a", "a", "b");
+        assertThat(take(2)).containsExactly("0a", "1a");
+        refuse("0a", NEVER);
+
+        run(() -> feed.holds().retryEnded(message("1a")));
+        publish("1a");
+
+        assertThat(take(1)).containsExactly("3b");
+        assertNothingToSend();
+    }
+
+    @Test
     void ignoresPollResultsThatArriveAfterARewind() {
         append("a", "b", "c");
         queue.hold();
