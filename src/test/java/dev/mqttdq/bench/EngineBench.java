@@ -190,6 +190,7 @@ final class EngineBench {
                     "migrate",
                     file.toString(),
                     "--mqtt-dq.data-dir=" + data,
+                    "--mqtt-dq.cluster.secret=" + UUID.randomUUID(),
                     "--mqtt-dq.engine.type=kafka",
                     "--mqtt-dq.engine.name=" + deployment,
                     "--mqtt-dq.engine.kafka.bootstrap_servers=" + kafka.servers(),
