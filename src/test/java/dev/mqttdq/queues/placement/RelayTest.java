@@ -129,13 +129,24 @@ class RelayTest {
     }
 
     @Test
-    void messagesWaitInOrderUntilTheConsumerHasRoom() {
+    void aMessageIsOfferedAgainWhenTheConsumerHasRoom() {
+        // It is the only one, because the arrival of another would also repeat the offer.
+        dispatch("NO_ROOM");
+        await().until(() -> consumer.whenFree != null);
+
+        consumer.whenFree.run();
+
+        assertThat(consumer.awaitDeliveries(1)).extracting(RelayTest::text).containsExactly("NO_ROOM");
+        assertThat(owner.received(PUBACK)).isEmpty();
+    }
+
+    @Test
+    void noMessageOvertakesOneThatWaitsForRoom() {
         dispatch("NO_ROOM", "next");
         await().until(() -> consumer.whenFree != null);
 
         consumer.whenFree.run();
 
         assertThat(consumer.awaitDeliveries(2)).extracting(RelayTest::text).containsExactly("NO_ROOM", "next");
-        assertThat(owner.received(PUBACK)).isEmpty();
     }
 }
