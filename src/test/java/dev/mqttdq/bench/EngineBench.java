@@ -197,11 +197,10 @@ final class EngineBench {
                     "--mqtt-dq.engine.kafka.replication_factor=1"));
             Path output = directory.resolve(deployment + ".txt");
             long begun = System.nanoTime();
-            new ProcessBuilder(line)
-                    .redirectErrorStream(true)
+            Processes.awaitSuccess(new ProcessBuilder(line)
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
                     .redirectOutput(output.toFile())
-                    .start()
-                    .waitFor();
+                    .start());
             double seconds = (System.nanoTime() - begun) / 1e9;
             assertThat(output).content().contains("Copied " + messages + " messages", "Migration complete");
             System.out.printf("| %,d | %.1f |%n", messages, seconds);

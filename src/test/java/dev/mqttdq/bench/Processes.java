@@ -43,9 +43,12 @@ final class Processes {
     }
 
     static void awaitSuccess(Process process) throws IOException, InterruptedException {
-        if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+        if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new IOException("a mosquitto client failed or timed out");
+            throw new IOException("a program did not end within " + PATIENCE.toMinutes() + " minutes");
+        }
+        if (process.exitValue() != 0) {
+            throw new IOException("a program ended with exit code " + process.exitValue());
         }
     }
 }
