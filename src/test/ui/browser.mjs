@@ -15,7 +15,7 @@ const EXAMINED = {exclude: [['.list li:nth-child(n + 12)'], ['.items li:nth-chil
 
 mkdirSync(folder, {recursive: true});
 export const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+  executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium-headless-shell',
   args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
     '--disable-component-update', '--disable-sync'],
 });

@@ -32,8 +32,9 @@ public final class Browser {
         Programs.assumeInstalled(Files.isDirectory(SCRIPTS.resolve("node_modules/playwright-core")), "playwright-core");
     }
 
+    /** Defaults to the headless shell: the full browser can hang in a screenshot (Playwright issue 34515). */
     private static Path chromium() {
-        return Programs.require(System.getenv().getOrDefault("CHROMIUM", "chromium"));
+        return Programs.require(System.getenv().getOrDefault("CHROMIUM", "chromium-headless-shell"));
     }
 
     /**
