@@ -2,6 +2,7 @@ package dev.mqttdq.bench;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mqttdq.testkit.Arrival;
 import dev.mqttdq.testkit.EmulatedLink;
 import dev.mqttdq.testkit.LoadClient;
 import dev.mqttdq.testkit.Mosquitto;
@@ -13,9 +14,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -28,6 +35,12 @@ final class CurrentFirstBench {
     private static final int SLOW_BACKLOG = Scale.of(10_000, 100);
     private static final int PACED_BACKLOG = Scale.of(20_000, 200);
     private static final int MIXED_MESSAGES = Scale.of(640, 20);
+
+    /** The delay of one new message depends on how much is in flight at that moment, so several are timed. */
+    private static final int SAMPLES = Scale.of(41, 3);
+
+    private static final int FIRST_SAMPLE_MILLIS = Scale.of(3_000, 0);
+    private static final int SAMPLE_INTERVAL_MILLIS = Scale.of(1_370, 10);
     private static final String ALARM = "devices/alarm";
 
     /** A busy topic of the {@link LoadClient}. */
@@ -40,8 +53,13 @@ final class CurrentFirstBench {
             bridges.alarms { remote = far, filter_topic = "devices/alarm", priority = 9 }
             """;
 
-    /** Seconds, from the start of a drain. */
-    private record Times(double current, double drain) {}
+    /** The seconds that each new message took, sorted, and those of the whole drain. */
+    private record Times(double[] delays, double drain) {
+
+        String medianAndRange() {
+            return "%.2f s (%.2f–%.2f)".formatted(delays[SAMPLES / 2], delays[0], delays[SAMPLES - 1]);
+        }
+    }
 
     /** The service, with its data directory. */
     private record Site(Path data, ServiceProcess.Builder builder) implements AutoCloseable {
@@ -66,16 +84,22 @@ final class CurrentFirstBench {
     private CurrentFirstBench() {}
 
     static void print() throws Exception {
+        // Otherwise Paho prints two lines into the table for each QoS 2 message.
+        SLF4JBridgeHandler.removeHandlersForRootLogger();
+        SLF4JBridgeHandler.install();
         System.out.println("| Measurement | mqtt-dq | Beside it |\n|---|---:|---:|");
-        double mosquitto = mosquittoOnSlowLink().current;
-        row(
-                "A new reading with `live_first`, behind %,d messages at 256 kbit/s and 200 ms".formatted(SLOW_BACKLOG),
-                onSlowLink("live_first = true", READING, builder -> builder).current,
-                "mosquitto",
-                mosquitto);
+        UnaryOperator<ServiceProcess.Builder> lastRelease = builder -> builder.release(Releases.LATEST);
+        System.out.printf(
+                "| A new reading with `live_first`, behind %,d messages at 256 kbit/s and 200 ms | %s | Last release: %s; mosquitto: %s |%n",
+                SLOW_BACKLOG,
+                onSlowLink("live_first = true", READING, builder -> builder).medianAndRange(),
+                onSlowLink("live_first = true", READING, lastRelease).medianAndRange(),
+                mosquittoOnSlowLink().medianAndRange());
         Times alarm = onSlowLink("", ALARM, builder -> builder);
-        row("A new alarm on a bridge with `priority`, behind the same", alarm.current, "mosquitto", mosquitto);
-        Times released = onSlowLink("", ALARM, builder -> builder.release(Releases.LATEST));
+        Times released = onSlowLink("", ALARM, lastRelease);
+        System.out.printf(
+                "| A new alarm on a bridge with `priority`, behind the same | %s | Last release: %s |%n",
+                alarm.medianAndRange(), released.medianAndRange());
         row("The whole of that drain", alarm.drain, "Last release", released.drain);
         row(
                 "%d messages of alternating QoS 1 and 2 on one partition, over 300 ms".formatted(MIXED_MESSAGES),
@@ -129,23 +153,42 @@ final class CurrentFirstBench {
         void run() throws InterruptedException;
     }
 
-    /** Publishes one message to the topic three seconds into the drain of a backlog. */
+    /** Publishes new messages to the topic during the drain of a backlog. */
     private static Times drain(Mosquitto local, Mosquitto remote, String topic, Step begin) throws Exception {
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try (LoadClient publisher = new LoadClient(local.port(), "publisher");
                 Subscriber subscriber = Subscriber.to(remote, "devices/#");
                 Publisher device = Publisher.to(local)) {
             publisher.publish(SLOW_BACKLOG, 1, PAYLOAD_BYTES);
             begin.run();
             long began = System.nanoTime();
-            TimeUnit.SECONDS.sleep(Scale.of(3, 0));
-            long raised = System.nanoTime();
-            device.publish(topic, 1);
-            double current = secondsUntil(
-                    raised,
-                    () -> subscriber.log().arrivals(topic).stream()
-                            .anyMatch(arrival -> arrival.payload().length != PAYLOAD_BYTES));
-            return new Times(current, secondsUntil(began, () -> subscriber.log().size() > SLOW_BACKLOG));
+            List<Long> published = new CopyOnWriteArrayList<>();
+            Runnable publish = () -> {
+                published.add(System.nanoTime());
+                device.publish(topic, 1);
+            };
+            for (long sample = 0; sample < SAMPLES; sample++) {
+                timer.schedule(publish, FIRST_SAMPLE_MILLIS + sample * SAMPLE_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            }
+            double[] delays = new double[SAMPLES];
+            for (int sample = 0; sample < SAMPLES; sample++) {
+                int earlier = sample;
+                long arrived = nanosWhen(() -> newMessages(subscriber, topic) > earlier);
+                delays[sample] = (arrived - published.get(sample)) / 1e9;
+            }
+            Arrays.sort(delays);
+            return new Times(delays, secondsUntil(began, () -> subscriber.log().size() >= SLOW_BACKLOG + SAMPLES));
+        } finally {
+            timer.shutdownNow();
         }
+    }
+
+    private static long newMessages(Subscriber subscriber, String topic) {
+        return subscriber.log().arrivals(topic).stream()
+                .filter(arrival -> arrival.payload().length != PAYLOAD_BYTES)
+                .map(Arrival::seq)
+                .distinct()
+                .count();
     }
 
     private static double mixedQos(boolean ofService) throws Exception {
@@ -194,9 +237,14 @@ final class CurrentFirstBench {
     }
 
     private static double secondsUntil(long sinceNanos, Callable<Boolean> condition) {
+        return (nanosWhen(condition) - sinceNanos) / 1e9;
+    }
+
+    private static long nanosWhen(Callable<Boolean> condition) {
         await().atMost(Duration.ofMinutes(10))
+                .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))
                 .until(condition);
-        return (System.nanoTime() - sinceNanos) / 1e9;
+        return System.nanoTime();
     }
 }
